@@ -186,10 +186,10 @@
       "log and backups.")                                                                          \
     X("cluster", "invite", 0, 1,                                                                   \
       ARGS_LIST(ARGS_OFFLINE, ARGS_DIR, ARGS_PRIVATE, ARGS_APP, ARGS_SERVICE, ARGS_POLICY,         \
-                ARGS_MACHINE, ARGS_RENEW, ARGS_DAYS, ARGS_TIMEOUT),                                \
+                ARGS_MACHINE, ARGS_HOST_PREFIX, ARGS_RENEW, ARGS_DAYS, ARGS_TIMEOUT),              \
       cmd_cluster_invite,                                                                          \
-      "{NAME=HOST[,HOST]... [--renew] | --app NAME | --service NAME...} [--policy NAME]... "       \
-      "[--machine NAME] [--private DIR] [--dir DIR]",                                              \
+      "{NAME=HOST[,HOST]... [--renew] | --app NAME | --service NAME... [--host-prefix PREFIX]} "   \
+      "[--policy NAME]... [--machine NAME] [--private DIR] [--dir DIR]",                           \
       "Write an invitation that adds a member, replaces a dead one, renews a certificate, or "     \
       "lets a machine run an app or services.")                                                    \
     X("cluster", "join", 0, 0,                                                                     \

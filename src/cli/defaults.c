@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/utsname.h>
 #include <unistd.h>
 
 #include "base/net/local_proxy.h"
@@ -104,6 +105,34 @@ bool defaults_find_file(const char *addr, const char *name, char ret[PATH_MAX])
     return sibling_find(defaults.source, name, ret);
 }
 
+bool defaults_host_name(const char *prefix, char ret[RK_NODE_NAME_SIZE_MAX + 1])
+{
+    struct utsname host;
+
+    (void)uname(&host); /* fails only for a bad pointer */
+    const bool is_covered =
+        strncmp(host.nodename, prefix, strlen(prefix)) == 0 && proxy_name_is_valid(host.nodename);
+    (void)snprintf(ret, RK_NODE_NAME_SIZE_MAX + 1, "%s", is_covered ? host.nodename : "");
+    return is_covered;
+}
+
+/* `text` is that of proxy.env. systemd passes its settings to the proxy in the environment instead. */
+static void name_read(struct rk_bytes text, char ret[RK_NODE_NAME_SIZE_MAX + 1])
+{
+    const char *prefix = getenv("RAFTKV_PROXY_PREFIX");
+    char recorded[RK_NODE_NAME_SIZE_MAX + 1];
+
+    (void)settings_text_get(text, "RAFTKV_PROXY_NODE", ret, RK_NODE_NAME_SIZE_MAX + 1);
+    (void)settings_text_get(text, "RAFTKV_PROXY_PREFIX", recorded, sizeof(recorded));
+    prefix = prefix != NULL && *prefix != '\0' ? prefix : recorded;
+    if (*ret == '\0' && *prefix != '\0' && !defaults_host_name(prefix, ret)) {
+        fprintf(stderr,
+                "raftkv: warning: the host name does not begin with %s, so this machine has no "
+                "name, and its token allows no sessions or locks\n",
+                prefix);
+    }
+}
+
 const char *defaults_machine_name(const char *beside)
 {
     static char recorded[RK_NODE_NAME_SIZE_MAX + 1];
@@ -113,15 +142,15 @@ const char *defaults_machine_name(const char *beside)
     struct rk_buf text;
 
     rk_buf_init(&text, SETTINGS_TEXT_SIZE_MAX);
-    if (!is_read &&
-        (beside != NULL ? sibling_find(beside, "proxy.env", path)
-                        : defaults_find_file("", "proxy.env", path)) &&
-        input_try_text(path, &text)) {
-        (void)settings_text_get(rk_buf_bytes(&text), "RAFTKV_PROXY_NODE", recorded,
-                                sizeof(recorded));
+    if (!is_read && (name == NULL || *name == '\0')) {
+        if (beside != NULL ? sibling_find(beside, "proxy.env", path)
+                           : defaults_find_file("", "proxy.env", path)) {
+            (void)input_try_text(path, &text);
+        }
+        name_read(rk_buf_bytes(&text), recorded);
+        is_read = true;
     }
     rk_buf_done(&text);
-    is_read = true;
     name = name != NULL && *name != '\0' ? name : recorded;
     return proxy_name_is_valid(name) ? name : NULL;
 }

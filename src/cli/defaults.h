@@ -6,6 +6,7 @@
 
 #include <limits.h>
 
+#include "base/limits.h"
 #include "cli/nodes.h"
 
 struct defaults {
@@ -34,8 +35,12 @@ bool defaults_load(const char *addr, struct defaults *ret);
  * the nodes of `addr`, which is the value of --addr or NULL. */
 bool defaults_find_file(const char *addr, const char *name, char ret[PATH_MAX]);
 
-/* Returns RAFTKV_PROXY_NODE from the environment, or else from the proxy.env next to the file `beside`, or NULL.
- * If `beside` is NULL, that file is client.env. Only the first call reads proxy.env, and the result is static. */
+/* Stores the host name if it begins with `prefix` and is valid for a proxy. Otherwise stores "" and returns false. */
+bool defaults_host_name(const char *prefix, char ret[RK_NODE_NAME_SIZE_MAX + 1]);
+
+/* Returns RAFTKV_PROXY_NODE from the environment, or else from the proxy.env next to the file `beside`. If `beside` is NULL,
+ * that file is client.env. With only RAFTKV_PROXY_PREFIX in either, returns the host name, or warns that it lacks the prefix.
+ * Returns NULL if there is no name. proxy.env and the host name are read once, and the result is static. */
 const char *defaults_machine_name(const char *beside);
 
 #endif

@@ -217,6 +217,9 @@
     SWITCH(HOST, "host",                                                                           \
            "Apply to all instances on the local host, or on the catalog node given by `--node`.",  \
            .conflicts = ARGS_LIST(ARGS_ALL))                                                       \
+    VALUE(HOST_PREFIX, "host-prefix", "PREFIX", NAME, host_prefix,                                 \
+          "With `--service`, invite all machines from one image whose host names begin with "      \
+          "PREFIX.")                                                                               \
     VALUE(ID, "id", "ID", ID, id, NULL,                                                            \
           USES(IN("service register", "Instance ID, unique on its catalog node (default: NAME)."), \
                IN("service run", "Instance ID, unique on its catalog node (default: NAME-PORT)."), \
@@ -315,7 +318,8 @@
           USES(IN("proxy",                                                                         \
                   "Name of this machine in the catalog (default: `RAFTKV_PROXY_NODE`, or none)."), \
                IN("cluster join", "Name for the proxy of this machine (default: its current "      \
-                                  "name, or the host name for a new proxy).")),                    \
+                                  "name, unless another live machine has that; otherwise its "     \
+                                  "host name).")),                                                 \
           .conflicts = ARGS_LIST(ARGS_ALL))                                                        \
     VALUE(NODE_IDENTITY, "node-identity", "NAME:DC", IDENTITIES, node_identities,                  \
           "Grant the permissions that the catalog node NAME needs in datacenter DC. May be "       \

@@ -47,11 +47,10 @@ static bool is_service_link(const char *name, const char *value)
 static const char *unknown_variable(const char *entry, char name[64])
 {
     static const char *const others[] = {
-        "RAFTKV_CONFIG",       "RAFTKV_ADDR",       "RAFTKV_FENCE",
-        "RAFTKV_CA",           "RAFTKV_CERT",       "RAFTKV_KEY",
-        "RAFTKV_TOKEN",        "RAFTKV_TOKEN_FILE", "RAFTKV_INDEX",
-        "RAFTKV_LOGIN_METHOD", "RAFTKV_LOGIN_FILE", "RAFTKV_CLIENT_ENV",
-        "RAFTKV_PORT_WAIT",    "RAFTKV_PROXY_NODE", NULL};
+        "RAFTKV_CONFIG",    "RAFTKV_ADDR",         "RAFTKV_FENCE",        "RAFTKV_CA",
+        "RAFTKV_CERT",      "RAFTKV_KEY",          "RAFTKV_TOKEN",        "RAFTKV_TOKEN_FILE",
+        "RAFTKV_INDEX",     "RAFTKV_LOGIN_METHOD", "RAFTKV_LOGIN_FILE",   "RAFTKV_CLIENT_ENV",
+        "RAFTKV_PORT_WAIT", "RAFTKV_PROXY_NODE",   "RAFTKV_PROXY_PREFIX", NULL};
     const size_t prefix_size = strlen("RAFTKV_");
     char known[64];
     uint32_t count = 0;

@@ -7,6 +7,7 @@
 
 #include "acl/identity.h"
 #include "base/clock.h"
+#include "base/crc32c.h"
 #include "base/equal.h"
 #include "base/net/http_status.h"
 #include "base/net/local_proxy.h"
@@ -183,9 +184,11 @@ static bool policy_ensure(struct site *site, const struct policy *wanted)
     json_t *policy = requests_fetch(site, "GET", path.text, NULL);
     const bool is_ours = rk_bytes_equal_text(reply_bytes(policy, "Rules"), wanted->rules);
     if (policy != NULL && !is_ours) {
-        cli_note(site->cli,
-                 "the ACL policy %s has been changed; rename or delete it, and it is created anew",
-                 wanted->name);
+        /* Under another name, a group's policy would cover members. */
+        cli_note(site->cli, "the ACL policy %s has been changed; %s it, and it is created anew",
+                 wanted->name,
+                 strstr(wanted->name, PROXY_GROUP_POLICY) == wanted->name ? "delete"
+                                                                          : "rename or delete");
     }
     json_decref(policy);
     return is_ours;
@@ -355,6 +358,54 @@ static bool service_grant(struct site *site, const char *service, json_t *token)
         token);
 }
 
+/* An older member would apply a group's policy to members. */
+static bool member_check_prefixes(const struct invite *invite, const json_t *member)
+{
+    char name[RK_NODE_NAME_SIZE_MAX + 1];
+    char address[NODES_URL_SIZE];
+    char url[NODES_URL_SIZE + 32];
+    char reason[400] = "it runs an older version";
+
+    reply_take_text(member, "name", name, sizeof(name));
+    reply_take_text(member, "client_address", address, sizeof(address));
+    (void)snprintf(url, sizeof(url), "https://%s/v1/acl/machine", address);
+    struct call call = call_begin(invite->site.cli, "PUT", url, NULL);
+    if (!requests_send(&call, json_pack("{sb}", "HostPrefixes", true)) &&
+        call.response.status != HTTP_STATUS_BAD_REQUEST) {
+        requests_describe(&call, reason, sizeof(reason));
+    }
+    const bool is_supported = reply_is_true(call_json(&call), "HostPrefixes");
+    call_done(&call);
+    if (!is_supported) {
+        cli_note(invite->site.cli,
+                 "every member must support --host-prefix, but %s does not confirm that: %s", name,
+                 reason);
+    }
+    return is_supported;
+}
+
+static bool group_grant(struct invite *invite, const char *prefix, json_t *token)
+{
+    char name[2 * RK_NODE_NAME_SIZE_MAX];
+    char rules[4 * RK_NODE_NAME_SIZE_MAX];
+
+    for (size_t i = 0; i < json_array_size(invite->members); i++) {
+        if (!member_check_prefixes(invite, json_array_get(invite->members, i))) {
+            return false;
+        }
+    }
+    (void)snprintf(name, sizeof(name), PROXY_GROUP_POLICY "%.*s%08x", (int)strcspn(prefix, "."),
+                   prefix, rk_crc32c(0, prefix, strlen(prefix)));
+    (void)snprintf(rules, sizeof(rules),
+                   "node_prefix \"%s\" { policy = \"write\" }\n"
+                   "session_prefix \"%s\" { policy = \"write\" }\n",
+                   prefix, prefix);
+    invitation_set(&invite->invitation, INVITATION_HOST_PREFIX, rk_bytes_of(prefix));
+    return policy_attach(
+        &invite->site,
+        &(struct policy){name, "Lets proxies stand for the machines of a group", rules}, token);
+}
+
 static bool services_grant(struct invite *invite, const struct args *args, json_t *token)
 {
     struct rk_buf grants;
@@ -370,6 +421,9 @@ static bool services_grant(struct invite *invite, const struct args *args, json_
     }
     invitation_set(&invite->invitation, INVITATION_GRANTS, rk_buf_bytes(&grants));
     rk_buf_done(&grants);
+    if (args->host_prefix != NULL) {
+        return is_done && group_grant(invite, args->host_prefix, token);
+    }
     return is_done && (json_array_size(json_object_get(token, "Policies")) >= TOKEN_POLICIES_MAX ||
                        policy_attach(&invite->site, &unnamed_policy, token));
 }
@@ -403,8 +457,8 @@ static bool programs_invite(struct invite *invite, const struct args *args)
     reply_take_text(made, "AccessorID", accessor, sizeof(accessor));
     invitation_set(&invite->invitation, INVITATION_TOKEN, reply_bytes(made, "SecretID"));
     json_decref(made);
-    fprintf(invite->site.cli->err, "To revoke this machine's token: raftkv acl token delete %s\n",
-            accessor);
+    fprintf(invite->site.cli->err, "To revoke this %s's token: raftkv acl token delete %s\n",
+            args->host_prefix != NULL ? "group" : "machine", accessor);
     return true;
 }
 
@@ -444,7 +498,8 @@ static enum cli_exit usage_check(const struct cli *cli, const struct args *args,
     const bool is_member = args->words[2] != NULL;
 
     if (apps->count + args_has(args, ARGS_SERVICE) + is_member != 1 ||
-        (is_member && args_has(args, ARGS_POLICY, ARGS_MACHINE))) {
+        (is_member && args_has(args, ARGS_POLICY, ARGS_MACHINE)) ||
+        (args->host_prefix != NULL && !args_has(args, ARGS_SERVICE))) {
         return cli_usage(cli, args);
     }
     for (uint32_t i = 0; i < args->services.count; i++) {
@@ -455,6 +510,10 @@ static enum cli_exit usage_check(const struct cli *cli, const struct args *args,
                             "_ between them; repeat the flag for each service",
                             SERVICE_NAME_SIZE_MAX);
         }
+    }
+    if (args->host_prefix != NULL && !invitation_is_host_prefix(args->host_prefix)) {
+        return cli_fail(cli, CLI_USAGE,
+                        "--host-prefix: expected the beginning of a host name, such as web-");
     }
     if (args->machine != NULL && !certificate_is_host(args->machine)) {
         return cli_fail(cli, CLI_USAGE, "--machine: expected a host name or an IP address");

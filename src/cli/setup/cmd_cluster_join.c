@@ -306,6 +306,11 @@ static bool join_run(struct join *join, const struct args *args)
                  "--node needs an invitation with --service, and takes " PROXY_NAME_RULE);
         return false;
     }
+    if (args->node != NULL && invitation->fields[INVITATION_HOST_PREFIX] != NULL) {
+        cli_note(site->cli, "--node does not apply to an invitation with --host-prefix, whose "
+                            "machines go by their host names");
+        return false;
+    }
     if ((kind != INVITATION_FOR_APP && !site_find_user(site)) || !site_lock(site) ||
         !private_folder_protect(site) || !member_files_check_cluster(site, invitation)) {
         return false;

@@ -16,6 +16,7 @@ enum { SIZE_MAX_BYTES = 1 << 20, HEAD_SIZE = 64 };
 #define ALPHANUMERIC "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
 #define MAGIC        "raftkv-invitation "
 #define VERSION_1    MAGIC "1 "
+#define VERSION_2    MAGIC "2 "
 
 static bool consists_of(const char *text, const char *allowed)
 {
@@ -36,6 +37,12 @@ bool invitation_is_host(const char *text)
         return !consists_of(text, "0.:"); /* nobody can connect to a wildcard address */
     }
     return certificate_is_host(text) && text[0] != '*' && !consists_of(text, "0123456789.");
+}
+
+/* Machines without a name go by their addresses, which the prefix must not cover. */
+bool invitation_is_host_prefix(const char *text)
+{
+    return invitation_is_name(text) && !consists_of(text, "0123456789.");
 }
 
 /* The name becomes a path below apps/, and must not name a hidden folder. */
@@ -83,6 +90,7 @@ static const struct {
     unsigned required_for;
     bool (*is_valid)(const char *text); /* NULL: checked below, or by raftkvd --check-config */
 } fields[INVITATION_FIELDS_COUNT] = {
+    [INVITATION_HOST_PREFIX] = {"HostPrefix", 0, invitation_is_host_prefix},
     [INVITATION_CA] = {"CA", MEMBER | RENEWAL | APP | SERVICES, is_certificates},
     [INVITATION_ADDRESSES] = {"Addresses", MEMBER | APP | SERVICES, is_address_list},
     [INVITATION_NAME] = {"Name", MEMBER | RENEWAL, invitation_is_name},
@@ -156,9 +164,21 @@ static bool validate(const struct cli *cli, const struct invitation *invitation)
     return fault == NULL;
 }
 
+static bool begins_with(struct rk_bytes text, const char *prefix)
+{
+    return text.size >= strlen(prefix) && memcmp(text.data, prefix, strlen(prefix)) == 0;
+}
+
+/* Older versions would ignore the prefix, and give all machines of the group one name. */
+static const char *version_of(struct rk_bytes body)
+{
+    return begins_with(body, "{\"HostPrefix\"") ? VERSION_2 : VERSION_1;
+}
+
 static void head_format(struct rk_bytes body, char ret[HEAD_SIZE])
 {
-    (void)snprintf(ret, HEAD_SIZE, VERSION_1 "%08x\n", rk_crc32c(0, body.data, body.size));
+    (void)snprintf(ret, HEAD_SIZE, "%s%08x\n", version_of(body),
+                   rk_crc32c(0, body.data, body.size));
 }
 
 bool invitation_write(const struct cli *cli, const struct invitation *invitation)
@@ -182,11 +202,6 @@ bool invitation_write(const struct cli *cli, const struct invitation *invitation
     return true;
 }
 
-static bool begins_with(struct rk_bytes text, const char *prefix)
-{
-    return text.size >= strlen(prefix) && memcmp(text.data, prefix, strlen(prefix)) == 0;
-}
-
 /* Returns an error message, or NULL. */
 static const char *decode(struct rk_bytes text, struct invitation *ret)
 {
@@ -199,11 +214,11 @@ static const char *decode(struct rk_bytes text, struct invitation *ret)
     if (!begins_with(text, MAGIC)) {
         return "standard input is not an invitation from `raftkv cluster invite`";
     }
-    if (text.size > head_size && !begins_with(text, VERSION_1)) {
-        return "the invitation has a newer format; upgrade raftkv on this machine";
-    }
     const uint32_t skipped = text.size < head_size ? text.size : head_size;
     const struct rk_bytes body = {.data = text.data + skipped, .size = text.size - skipped};
+    if (body.size > 0 && !begins_with(text, version_of(body))) {
+        return "the invitation has a newer format; upgrade raftkv on this machine";
+    }
     head_format(body, head);
     json_t *object =
         begins_with(text, head) ? json_loadb((const char *)body.data, body.size, 0, NULL) : NULL;

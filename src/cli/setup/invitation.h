@@ -14,6 +14,7 @@
 enum { INVITATION_ADDRESS_SIZE = 272, INVITATION_GRANTS_SIZE = 20 << 10 };
 
 enum invitation_field {
+    INVITATION_HOST_PREFIX, /* of a group of machines; comes first, and makes the version 2 */
     INVITATION_CA,
     INVITATION_ADDRESSES, /* client addresses of the members, separated by commas */
     INVITATION_NAME,
@@ -53,6 +54,7 @@ bool invitation_read(const struct cli *cli, struct invitation *ret);
 
 bool invitation_is_name(const char *text);
 bool invitation_is_host(const char *text);
+bool invitation_is_host_prefix(const char *text);
 bool invitation_is_app(const char *text);
 
 /* Formats HOST:PORT, with brackets around an IPv6 address. */

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/text/parse.h"
+#include "cli/defaults.h"
 #include "cli/durable_file.h"
 #include "cli/setup/machine_name.h"
 #include "cli/setup/member_files.h"
@@ -136,7 +137,8 @@ static bool restart(struct local_proxy *proxy, const char *addresses)
     if (!stop(proxy)) {
         return false;
     }
-    (void)unsetenv("RAFTKV_PROXY_NODE"); /* it would override proxy.env */
+    (void)unsetenv("RAFTKV_PROXY_NODE"); /* these would override proxy.env */
+    (void)unsetenv("RAFTKV_PROXY_PREFIX");
     errno = process_spawn(
         (const char *const[]){"/bin/sh", "-c", "echo $$ >\"$0\" && exec \"$@\"", pid.text,
                               program.text, "proxy", "--default-token-file", proxy->token.text,
@@ -232,6 +234,35 @@ static bool client_configure(const struct local_proxy *proxy, const char *addres
     return member_files_set_client(site, list, has_token ? NULL : proxy->token.text);
 }
 
+static void name_recorded(const struct site *site, char ret[RK_NODE_NAME_SIZE_MAX + 1])
+{
+    char prefix[RK_NODE_NAME_SIZE_MAX + 1];
+
+    if (!site_setting(site, settings_name, "RAFTKV_PROXY_NODE", ret, RK_NODE_NAME_SIZE_MAX + 1) &&
+        site_setting(site, settings_name, "RAFTKV_PROXY_PREFIX", prefix, sizeof(prefix))) {
+        (void)defaults_host_name(prefix, ret);
+    }
+}
+
+static void result_print(const struct local_proxy *proxy, const struct invitation *invitation)
+{
+    const char *prefix = invitation->fields[INVITATION_HOST_PREFIX];
+    FILE *out = proxy->site->cli->out;
+
+    fprintf(out,
+            "The proxy serves http://%s. Every user of this machine has the rights of %s there.\n",
+            proxy->address, invitation->fields[INVITATION_GRANTS]);
+    if (proxy->name[0] != '\0') {
+        fprintf(out, "This machine is %s in the catalog.\n", proxy->name);
+    }
+    if (prefix != NULL) {
+        fprintf(out,
+                "Each machine from this image goes by its host name, if that begins with %s. Any "
+                "other%s has no name, sessions or locks.\n",
+                prefix, proxy->name[0] == '\0' ? ", such as this one," : "");
+    }
+}
+
 bool local_proxy_set_up(struct site *site, const struct invitation *invitation, uint16_t port,
                         const char *name)
 {
@@ -251,15 +282,19 @@ bool local_proxy_set_up(struct site *site, const struct invitation *invitation, 
                  proxy.address, strerror(error));
         return false;
     }
+    const char *prefix = fields[INVITATION_HOST_PREFIX];
     char old_name[sizeof(proxy.name)];
-    (void)site_setting(site, settings_name, "RAFTKV_PROXY_NODE", old_name, sizeof(old_name));
-    if (!machine_name_claim(site, invitation, name, proxy.name)) {
+    name_recorded(site, old_name);
+    if (prefix != NULL) {
+        (void)defaults_host_name(prefix, proxy.name);
+    } else if (!machine_name_claim(site, invitation, name, proxy.name)) {
         return false;
     }
     const char *const settings[][2] = {
         {"PROXY_PORT", strchr(proxy.address, ':') + 1},
         {"PROXY_GRANTS", fields[INVITATION_GRANTS]},
-        {proxy.name[0] != '\0' ? "RAFTKV_PROXY_NODE" : NULL, proxy.name},
+        {"RAFTKV_PROXY_NODE", prefix == NULL && proxy.name[0] != '\0' ? proxy.name : NULL},
+        {"RAFTKV_PROXY_PREFIX", prefix},
         {NULL, NULL}};
     if (!site_edit(site, settings_name, SITE_PUBLIC, settings) ||
         !site_write(site, proxy.token.text, SITE_NODE_SECRET,
@@ -278,11 +313,6 @@ bool local_proxy_set_up(struct site *site, const struct invitation *invitation, 
     if (!(is_working || restart(&proxy, fields[INVITATION_ADDRESSES])) || !lookup_wait(&proxy)) {
         return false;
     }
-    fprintf(site->cli->out,
-            "The proxy serves http://%s. Every user of this machine has the rights of %s there.\n",
-            proxy.address, fields[INVITATION_GRANTS]);
-    if (proxy.name[0] != '\0') {
-        fprintf(site->cli->out, "This machine is %s in the catalog.\n", proxy.name);
-    }
+    result_print(&proxy, invitation);
     return true;
 }
