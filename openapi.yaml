@@ -3704,6 +3704,9 @@ paths:
         `CheckID`, the request removes one check. With `Node` alone, the request removes the catalog node and
         everything that is registered on it, and invalidates its sessions. A cluster member stays in the catalog and
         keeps its sessions. The response is `true` even if there was nothing to remove.
+
+        `Node` may be the address of a machine with a named proxy, unless a catalog node has that name or several such
+        machines have the address. The token needs the rights for the machine's name.
       parameters:
         - $ref: "#/components/parameters/Idempotency-Key"
         - $ref: "#/components/parameters/pretty"
@@ -3865,6 +3868,9 @@ paths:
       description: |
         The response is `null` if the catalog node does not exist. If no catalog node has exactly this name, RaftKV
         looks for the name in another case, and then for a node ID. A unique prefix of an ID needs eight characters.
+
+        `node-name` may be the address of a machine with a named proxy, unless a catalog node has that name or several such
+        machines have the address. The token needs the rights for the machine's name.
       parameters:
         - $ref: "#/components/parameters/node-name"
         - $ref: "#/components/parameters/filter"
@@ -3909,6 +3915,9 @@ paths:
       description: |
         Returns the catalog node and an array of its service instances. The `Node` field is `null` if the catalog
         node does not exist.
+
+        `node-name` may be the address of a machine with a named proxy, unless a catalog node has that name or several such
+        machines have the address. The token needs the rights for the machine's name.
       parameters:
         - $ref: "#/components/parameters/node-name"
         - $ref: "#/components/parameters/filter"
@@ -3953,6 +3962,9 @@ paths:
       description: |
         For a cluster member, the list includes the check `serfHealth`. The `serfHealth` check becomes critical when
         the leader has had no contact with the member for the duration of `health-timeout`.
+
+        `node-name` may be the address of a machine with a named proxy, unless a catalog node has that name or several such
+        machines have the address. The token needs the rights for the machine's name.
       parameters:
         - $ref: "#/components/parameters/node-name"
         - $ref: "#/components/parameters/filter"

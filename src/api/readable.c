@@ -91,12 +91,12 @@ void readable_header_stream(const struct api_call *call, struct http_response *r
 
 /* Returns false if ACLs are off, or if the caller may not read the name; the latter also sets the header. */
 static bool name_is_readable(const struct api_call *call, enum acl_resource resource,
-                             struct http_response *response)
+                             struct rk_bytes name, struct http_response *response)
 {
     if (call->access == NULL) {
         return false;
     }
-    if (!acl_allows(&call->access->token.rights, resource, request_key(call), ACL_READ)) {
+    if (!acl_allows(&call->access->token.rights, resource, name, ACL_READ)) {
         restriction_add(call->access, resource, false, response);
         return false;
     }
@@ -105,14 +105,15 @@ static bool name_is_readable(const struct api_call *call, enum acl_resource reso
 
 void readable_header_service(const struct api_call *call, struct http_response *response)
 {
-    if (name_is_readable(call, ACL_SERVICE, response)) {
+    if (name_is_readable(call, ACL_SERVICE, request_key(call), response)) {
         readable_header_listing(call, ACL_NODE, response);
     }
 }
 
-void readable_header_node(const struct api_call *call, struct http_response *response)
+void readable_header_node(const struct api_call *call, struct rk_bytes name,
+                          struct http_response *response)
 {
-    if (name_is_readable(call, ACL_NODE, response)) {
+    if (name_is_readable(call, ACL_NODE, name, response)) {
         http_response_header_static(response, header, "all");
     }
 }

@@ -22,7 +22,8 @@ void readable_header_service(const struct api_call *call, struct http_response *
  * right to some services. "some node" implies that all services are readable. */
 void readable_header_agent(const struct api_call *call, bool is_of_checks,
                            struct http_response *response);
-/* For the node that the request names. */
-void readable_header_node(const struct api_call *call, struct http_response *response);
+/* For the node `name`. */
+void readable_header_node(const struct api_call *call, struct rk_bytes name,
+                          struct http_response *response);
 
 #endif

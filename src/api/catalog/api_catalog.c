@@ -5,6 +5,7 @@
 #include "api/answer.h"
 #include "api/catalog/catalog_list.h"
 #include "api/catalog/filter_shapes.h"
+#include "api/catalog/node_alias.h"
 #include "api/readable.h"
 #include "api/request.h"
 #include "api/router.h"
@@ -252,7 +253,8 @@ static void node_finish(const struct api_call *call, const struct sm_root *root,
                         const struct node_view *node, struct http_response *response,
                         bool is_object, bool *ret_streams)
 {
-    struct rk_bytes name = sm_lookup_node(root, catalog_reader(call), request_key(call));
+    struct rk_bytes name =
+        sm_lookup_node(root, catalog_reader(call), node_alias_resolve(root, request_key(call)));
     struct catalog_node found;
 
     if (name.size == 0) {
@@ -260,13 +262,13 @@ static void node_finish(const struct api_call *call, const struct sm_root *root,
     }
     if (!catalog_node_get(catalog_root(call, root), name, &found)) {
         nobody_render(call, response, is_object);
-        catalog_headers(call, node, sm_catalog_index(root), response);
+        catalog_headers(call, node, node_alias_read_index(call, root), response);
         return;
     }
     struct catalog_list *list = catalog_list_new(call, root, response, node_services_step);
     list->is_object = is_object;
     node_begin(list, &found);
-    catalog_list_finish(list, call, node, sm_catalog_index(root), response, ret_streams);
+    catalog_list_finish(list, call, node, node_alias_read_index(call, root), response, ret_streams);
 }
 
 static void catalog_node_finish(struct api_call *call, const struct sm_root *root,
@@ -274,7 +276,7 @@ static void catalog_node_finish(struct api_call *call, const struct sm_root *roo
                                 bool *ret_streams)
 {
     node_finish(call, root, node, response, true, ret_streams);
-    readable_header_node(call, response);
+    readable_header_node(call, node_alias_resolve(root, request_key(call)), response);
 }
 
 static void catalog_node_services_finish(struct api_call *call, const struct sm_root *root,
@@ -322,7 +324,8 @@ const struct api_route catalog_routes[] = {
      .parameters = PARAMETERS_CATALOG | PARAMETER(filter),
      .filter = FILTER_SHAPE_SERVICE,
      .topic = SM_TOPIC_CATALOG,
-     .data = API_DATA_CATALOG,
+     .data_index = node_alias_data_index,
+     .begin = node_alias_read_begin,
      .finish_read = catalog_node_finish},
     {.method = HTTP_GET,
      .path = "/v1/catalog/node-services/",
@@ -333,7 +336,8 @@ const struct api_route catalog_routes[] = {
      .parameters = PARAMETERS_CATALOG | PARAMETER(filter),
      .filter = FILTER_SHAPE_SERVICE,
      .topic = SM_TOPIC_CATALOG,
-     .data = API_DATA_CATALOG,
+     .data_index = node_alias_data_index,
+     .begin = node_alias_read_begin,
      .finish_read = catalog_node_services_finish},
     {.path = NULL},
 };

@@ -5,6 +5,7 @@
 #include "api/catalog/catalog_checks.h"
 #include "api/catalog/catalog_list.h"
 #include "api/catalog/filter_shapes.h"
+#include "api/catalog/node_alias.h"
 #include "api/readable.h"
 #include "api/request.h"
 #include "api/router.h"
@@ -171,6 +172,7 @@ static void health_node_finish(struct api_call *call, const struct sm_root *root
                                bool *ret_streams)
 {
     struct catalog_list *list = catalog_list_new(call, root, response, checks_step);
+    const struct rk_bytes name = node_alias_resolve(root, request_key(call));
     struct catalog_node found;
     struct catalog_own own;
 
@@ -178,8 +180,7 @@ static void health_node_finish(struct api_call *call, const struct sm_root *root
     list->has_members = false;
     list->is_of_node = true;
     list->lists_maintenance = true; /* ends the list of an unknown node at once */
-    if (catalog_node_get(&list->root, sm_lookup_node(root, catalog_reader(call), request_key(call)),
-                         &found)) {
+    if (catalog_node_get(&list->root, sm_lookup_node(root, catalog_reader(call), name), &found)) {
         list->lists_maintenance = false;
         list->after = found.item.node;
         registry_walk_all(&list->walk, &list->root.registry, REGISTRY_CHECK, found.item.node);
@@ -188,7 +189,7 @@ static void health_node_finish(struct api_call *call, const struct sm_root *root
             check_render(list, &own.item);
         }
     }
-    catalog_list_finish(list, call, node, sm_checks_index(root), response, ret_streams);
+    catalog_list_finish(list, call, node, node_alias_read_index(call, root), response, ret_streams);
 }
 
 /* Returns 0 for "any". An unknown name yields a value that matches no check. */
@@ -233,7 +234,8 @@ const struct api_route catalog_health_routes[] = {
      .parameters = PARAMETERS_CATALOG | PARAMETER(filter),
      .filter = FILTER_SHAPE_CHECK,
      .topic = SM_TOPIC_CHECKS,
-     .data = API_DATA_REGISTRY,
+     .data_index = node_alias_data_index,
+     .begin = node_alias_read_begin,
      .finish_read = health_node_finish},
     {.method = HTTP_GET,
      .path = "/v1/health/state/",

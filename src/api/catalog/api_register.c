@@ -4,6 +4,7 @@
 
 #include "api/answer.h"
 #include "api/body.h"
+#include "api/catalog/node_alias.h"
 #include "api/catalog/registration.h"
 #include "api/propose.h"
 #include "api/request.h"
@@ -250,12 +251,15 @@ static enum api_action deregister_begin(struct api_call *call, const struct node
     rk_buf_init(&id, NAME_SIZE_MAX);
     if (node_name_take(&body, &name, response) &&
         target_take(&body, &command.deregister, &id, response)) {
-        command.deregister.node = rk_buf_bytes(&name);
+        command.deregister.node = node_alias_resolve(call->root, rk_buf_bytes(&name));
         /* Otherwise the older command type has the same effect and needs no higher feature level. */
         if (command.deregister.kind == REGISTRY_NODE || call->access != NULL) {
             command.type = SM_COMMAND_CATALOG_DEREGISTER;
         }
-        action = propose(call, &command, name.size + id.size);
+        /* On outdated data, an address could stand for the wrong machine. */
+        action = node_alias_applies(call->root, rk_buf_bytes(&name)) && api_waits_for_refresh(call)
+                     ? API_READ
+                     : propose(call, &command, command.deregister.node.size + id.size);
     }
     rk_buf_done(&name);
     rk_buf_done(&id);

@@ -1,0 +1,113 @@
+/* The catalog routes take a machine's address for the name of its proxy. */
+#include <string.h>
+
+#include "base/net/network.h"
+#include "support/run.h"
+#include "unit/api/acl/secured_api.h"
+
+#define ADDRESS    "10.0.0.9"
+#define DEREGISTER "PUT catalog/deregister"
+#define BY_ADDRESS "{'Node':'" ADDRESS "'}"
+
+static void proxy_start(const char *name)
+{
+    secured_do(formatted("PUT agent/check/register?node=%s", name),
+               "{'ID':'_raftkv_proxy','Name':'proxy','TTL':'1h'}");
+}
+
+static void setup(void)
+{
+    secured_open();
+    ck_assert(rk_ip_parse(ADDRESS, strlen(ADDRESS), harness.peer));
+    secured_do("PUT agent/service/register?node=m", "{'Name':'web'}");
+    secured_do("PUT agent/service/register?node=unwatched", "{'Name':'db'}");
+    proxy_start("m");
+}
+
+static bool has(const char *request, const char *part)
+{
+    secured_do(request, "");
+    return secured_body_has(part);
+}
+
+static void expect_no_alias(void)
+{
+    ck_assert(!has("GET catalog/node/" ADDRESS, "web"));
+    secured_do(DEREGISTER, BY_ADDRESS);
+    ck_assert(has("GET catalog/node/m", "web"));
+}
+
+START_TEST(address_finds_and_removes_only_the_host_of_the_proxy)
+{
+    ck_assert(has("GET catalog/node/" ADDRESS, "web"));
+    ck_assert(has("GET catalog/node-services/" ADDRESS, "web"));
+    ck_assert(has("GET health/node/" ADDRESS, "_raftkv_proxy"));
+    secured_do(DEREGISTER, BY_ADDRESS);
+    secured_do(DEREGISTER, BY_ADDRESS);
+    ck_assert(!has("GET catalog/services", "web") && secured_body_has("db"));
+}
+END_TEST
+
+START_TEST(dead_machine_is_found_only_if_its_name_was_claimed)
+{
+    secured_do("PUT agent/check/deregister/_raftkv_proxy?node=m", "");
+    expect_no_alias();
+    secured_do("PUT acl/policy", "{'Name':'raftkv-unnamed-machine'}");
+    secured_do("PUT acl/token", "{'Policies':[{'Name':'raftkv-unnamed-machine'}]}");
+    const struct uuid invited = secured_uuid("SecretID");
+    for (int i = 0; i < 3; i++) {
+        (void)secured_send(invited.text, "PUT acl/machine", "{'Node':'m'}");
+    }
+    ck_assert(has("GET catalog/node/" ADDRESS, "web"));
+    proxy_start("successor");
+    expect_no_alias();
+}
+END_TEST
+
+START_TEST(address_of_two_proxies_stands_for_neither)
+{
+    proxy_start("unwatched");
+    expect_no_alias();
+}
+END_TEST
+
+START_TEST(node_with_the_address_as_its_name_comes_first)
+{
+    secured_do("PUT catalog/register", "{'Node':'" ADDRESS "','Address':'10.0.0.8'}");
+    expect_no_alias();
+}
+END_TEST
+
+START_TEST(address_never_stands_for_a_node_of_the_catalog_api)
+{
+    secured_do("PUT catalog/register", "{'Node':'m','Address':'" ADDRESS "'}");
+    expect_no_alias();
+}
+END_TEST
+
+START_TEST(address_needs_the_rights_for_the_name)
+{
+    const struct uuid of_address = secured_token("node `" ADDRESS "` { policy = `write` }");
+    const struct uuid of_name =
+        secured_token("node `m` { policy = `write` } service `web` { policy = `read` }");
+
+    secured_expect(of_address.text, "GET catalog/node/" ADDRESS, "", 200, "null");
+    secured_expect(of_address.text, "GET health/node/" ADDRESS, "", 200, "[]");
+    secured_expect(of_address.text, DEREGISTER, BY_ADDRESS, 403, "");
+    secured_expect(of_name.text, "GET catalog/node/" ADDRESS, "", 200, "web");
+    ck_assert_ptr_nonnull(strstr((const char *)secured.headers.data, "X-Raftkv-Readable: all"));
+    secured_expect(of_name.text, DEREGISTER, BY_ADDRESS, 200, "true");
+    ck_assert(!has("GET catalog/services", "web"));
+}
+END_TEST
+
+TEST_SUITE(secured_alias)
+{
+    tcase_add_checked_fixture(tcase, setup, secured_close);
+    tcase_add_test(tcase, address_finds_and_removes_only_the_host_of_the_proxy);
+    tcase_add_test(tcase, dead_machine_is_found_only_if_its_name_was_claimed);
+    tcase_add_test(tcase, address_of_two_proxies_stands_for_neither);
+    tcase_add_test(tcase, node_with_the_address_as_its_name_comes_first);
+    tcase_add_test(tcase, address_never_stands_for_a_node_of_the_catalog_api);
+    tcase_add_test(tcase, address_needs_the_rights_for_the_name);
+}
