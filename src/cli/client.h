@@ -101,6 +101,9 @@ void client_choose(struct nodes *chosen, struct credentials *shown);
 /* Sends `text` as X-Raftkv-Message with every write from now on. The text is borrowed; NULL sends none. */
 void client_set_message(const char *text);
 
+/* Sends a further header with every request from now on. The line is borrowed; NULL sends none. */
+void client_set_header(const char *line);
+
 /* Until client_clear_deadline(), each request ends at `deadline_ms` (rk_monotonic_ms()) at the latest, however many
  * nodes it tries. A node that hangs gets only its share of the time, if the request may go to the next one.
  * client_fetch() has its own timeout. */

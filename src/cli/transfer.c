@@ -30,6 +30,7 @@ enum {
 static struct nodes *nodes;
 static struct credentials *credentials;
 static const char *message;
+static const char *common_header;
 static bool has_had_response;
 static uint64_t requests_deadline_ms = UINT64_MAX;
 
@@ -48,6 +49,11 @@ struct credentials *transfer_credentials(void)
 void client_set_message(const char *text)
 {
     message = text;
+}
+
+void client_set_header(const char *line)
+{
+    common_header = line;
 }
 
 void client_set_deadline(uint64_t deadline_ms)
@@ -225,6 +231,9 @@ void transfer_begin(struct transfer *transfer, const struct client_request *requ
     }
     if (request->header != NULL) {
         transfer->headers = curl_slist_append(transfer->headers, request->header);
+    }
+    if (common_header != NULL) {
+        transfer->headers = curl_slist_append(transfer->headers, common_header);
     }
     url_set(transfer);
     credentials_set(transfer);

@@ -11,8 +11,8 @@
 #include "base/net/local_proxy.h"
 #include "base/text/json_write.h"
 #include "cli/backoff.h"
-#include "cli/defaults.h"
 #include "cli/kv/kv_file.h"
+#include "cli/own_host.h"
 #include "cli/reply.h"
 
 enum {
@@ -47,9 +47,8 @@ void lock_done(struct lock *lock)
     call_done(&lock->call);
 }
 
-/* Sends lock->call with `options`. Every request is safe to repeat: locking a key again has no effect, and a session
- * cannot unlock the key of another. */
-static void request_send(struct lock *lock, struct client_request options)
+/* Every request is safe to repeat: locking a key again has no effect, and a session cannot unlock the key of another. */
+static void options_set(struct lock *lock, struct client_request options)
 {
     options.method = lock->call.request.method;
     options.timeout_ms += !options.is_blocking && lock->ttl_ms / RENEWALS > ANSWER_MS
@@ -58,6 +57,11 @@ static void request_send(struct lock *lock, struct client_request options)
     options.is_repeatable = true;
     memcpy(options.interrupts, lock->interrupts, sizeof(options.interrupts));
     lock->call.request = options;
+}
+
+static void request_send(struct lock *lock, struct client_request options)
+{
+    options_set(lock, options);
     (void)call_send(&lock->call);
 }
 
@@ -90,11 +94,15 @@ static void session_write(const struct lock *lock, struct rk_buf *body)
 /* The token of an invited machine may create sessions only under that machine's name. */
 enum lock_answer lock_open(struct lock *lock)
 {
-    const char *machine = defaults_machine_name(NULL);
+    const char *machine = NULL;
     char header[sizeof(PROXY_NODE_HEADER ": ") + RK_NODE_NAME_SIZE_MAX];
     struct client_request options = {.token = lock->token};
     struct rk_buf body;
 
+    options_set(lock, (struct client_request){0});
+    if (!own_host_name(&lock->call, &machine)) {
+        return LOCK_UNCLEAR;
+    }
     if (machine != NULL) {
         (void)snprintf(header, sizeof(header), PROXY_NODE_HEADER ": %s", machine);
         options.header = header;

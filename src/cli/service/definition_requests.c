@@ -24,6 +24,7 @@ static const struct kind check_kind = {"check", "CheckID", "/v1/agent/check/regi
 struct run {
     struct cli *cli;
     const struct args *args;
+    const char *node; /* of the latest request */
     bool is_registering;
     bool is_stopped;
     size_t done_count;
@@ -46,6 +47,25 @@ static bool change_send(struct run *run, struct call *call, const char *token)
     return is_done;
 }
 
+/* A check of an instance is on the host of that instance. */
+static bool node_choose(struct run *run, const struct kind *kind, const json_t *definition)
+{
+    struct call call = call_begin(run->cli, "GET", "", NULL);
+    const char *instance = reply_text(definition, kind == &check_kind ? "ServiceID" : "ID");
+    const bool is_check = *instance == '\0';
+    const char *node = registration_node_choose(
+        &call, run->args, is_check ? reply_text(definition, kind->id_name) : instance, is_check);
+
+    run->is_stopped = node == NULL;
+    if (run->is_stopped) {
+        (void)call_refused(&call);
+    } else {
+        run->node = node;
+    }
+    call_done(&call);
+    return !run->is_stopped;
+}
+
 static bool request_send(struct run *run, const struct kind *kind, const json_t *definition,
                          const json_t *request)
 {
@@ -58,7 +78,7 @@ static bool request_send(struct run *run, const struct kind *kind, const json_t 
     (void)snprintf(what, sizeof(what), "%s: %s", run->cli->what, reply_text(definition, "Source"));
     call.what = what;
     call.request.body = rk_bytes_of(body);
-    url_parameter(&call.url, "node", registration_node(run->args));
+    url_parameter(&call.url, "node", run->node);
     rk_buf_append_text(&call.url, run->is_registering ? kind->register_query : "");
     const bool is_done = change_send(run, &call, reply_text(definition, "Token"));
     call_done(&call);
@@ -88,7 +108,8 @@ static void list_send(struct run *run, const struct kind *kind, const json_t *li
         json_t *request = json_copy(definition);
         (void)json_object_del(request, "Source");
         (void)json_object_del(request, "Token");
-        if (args_has(run->args, ARGS_DRY_RUN) || request_send(run, kind, definition, request)) {
+        if (args_has(run->args, ARGS_DRY_RUN) ||
+            (node_choose(run, kind, definition) && request_send(run, kind, definition, request))) {
             run->done_count++;
             if (run->args->json) {
                 (void)json_array_append_new(run->report, json_pack("{sO}", kind->name, request));
@@ -119,7 +140,7 @@ static enum cli_exit definitions_send(struct run *run, const struct definitions 
     }
     if (run->done_count < count) {
         return cli_fail(run->cli, CLI_REFUSED, "%zu of %zu definitions succeeded on node %s",
-                        run->done_count, count, registration_node(run->args));
+                        run->done_count, count, run->node);
     }
     return CLI_DONE;
 }
@@ -136,6 +157,7 @@ enum cli_exit definition_requests_run(struct cli *cli, const struct args *args,
                         "--file cannot be combined with a name or with flags that describe an "
                         "instance; repeat --file for each file");
     }
+    run.node = registration_node(args);
     run.report = json_array();
     definitions_init(&definitions);
     if (definition_files_load(cli, &args->files, &definitions)) {

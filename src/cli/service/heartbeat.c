@@ -2,10 +2,12 @@
 
 #include "base/clock.h"
 #include "cli/backoff.h"
+#include "cli/service/registration.h"
 
 enum {
     TAKEOVER_MS = 5000, /* enough for a command to fail because its port is in use */
     RETRY_MS = 300,
+    NAME_POLL_MS = 10000,    /* to notice that another machine has got the name */
     RELEASE_POLL_MS = 200,   /* while waiting to take over */
     REPLACED_POLL_MS = 1000, /* the replacement may stop first */
 };
@@ -53,6 +55,23 @@ static void address_follow(struct heartbeat *heartbeat)
         refusal_print(heartbeat,
                       "this host's address changed, but the catalog node could not be updated");
         heartbeat->is_move_refused = true;
+    }
+}
+
+/* An instance under the machine's address stays there, even if the proxy gets its name. */
+static void name_follow(struct heartbeat *heartbeat)
+{
+    struct instance *instance = &heartbeat->instance;
+    const char *name = registration_node(instance->args);
+
+    if (rk_boottime_ms() < heartbeat->name_due_ms || strcmp(instance->node, name) != 0) {
+        return;
+    }
+    heartbeat->name_due_ms = rk_boottime_ms() + NAME_POLL_MS;
+    if (instance_locate(instance) && strcmp(instance->node, name) != 0) {
+        cli_note(heartbeat->child->cli, "another machine has the name %s, so %s moves to node %s",
+                 name, instance->id, instance->node);
+        heartbeat->due_ms = 0;
     }
 }
 
@@ -107,6 +126,9 @@ void heartbeat_record(struct heartbeat *heartbeat, uint64_t sent_ms, bool is_tak
     }
     if (is_taken && !heartbeat->instance.is_replaced) {
         address_follow(heartbeat);
+    }
+    if (is_taken) {
+        name_follow(heartbeat);
     }
 }
 

@@ -19,6 +19,7 @@ struct heartbeat {
     bool is_move_refused;     /* a rejected instance_move() has been reported */
     uint64_t due_ms;          /* time of the next TTL update */
     uint64_t takeover_ms;     /* when to take the instance over from its owner; 0 if not waiting */
+    uint64_t name_due_ms;     /* when to check again that the machine still has its name */
     bool is_failing;          /* a failure was reported */
     bool is_denied;           /* its cause was a rejected token or certificate */
 };

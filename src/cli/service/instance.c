@@ -85,6 +85,7 @@ bool instance_init(struct instance *instance, const struct cli *cli, const struc
         cli_note(cli, "%s", fault);
         return false;
     }
+    (void)snprintf(instance->node, sizeof(instance->node), "%s", registration_node(args));
     return instance_set_service(instance, service);
 }
 
@@ -178,7 +179,7 @@ static struct call *request_begin(struct instance *instance, const char *method,
 {
     struct call *call = instance_call(instance, method, path, id);
 
-    url_parameter(&call->url, "node", registration_node(instance->args));
+    url_parameter(&call->url, "node", instance->node);
     return call;
 }
 
@@ -219,7 +220,7 @@ static struct observation observe(struct instance *instance)
 
 bool instance_is_alive(struct instance *instance)
 {
-    return observe(instance).is_passing;
+    return instance_locate(instance) && observe(instance).is_passing;
 }
 
 /* The cluster numbers an instance's checks from 1, and the TTL check is the first. */
@@ -283,6 +284,9 @@ bool instance_is_released(struct instance *instance)
 
 static bool registration_send(struct instance *instance, const char *query)
 {
+    if (!instance_locate(instance)) {
+        return false;
+    }
     struct call *call = request_begin(instance, "PUT", REGISTRATION_PATH, NULL);
 
     rk_buf_append_text(&call->url, query);
@@ -404,6 +408,25 @@ static bool deregister_own(struct instance *instance)
     }
     return answer->status == HTTP_STATUS_OK || answer->status == HTTP_STATUS_NOT_FOUND ||
            answer->status == HTTP_STATUS_CONFLICT;
+}
+
+/* If the instance cannot be removed from the previous node, it expires there. */
+bool instance_locate(struct instance *instance)
+{
+    const bool has_name =
+        instance->is_registered && strcmp(instance->node, registration_node(instance->args)) == 0;
+    const char *node =
+        registration_node_choose(instance_call(instance, "GET", "", NULL), instance->args,
+                                 has_name ? NULL : instance->id, false);
+
+    if (node != NULL && strcmp(node, instance->node) != 0) {
+        if (instance->may_be_registered) {
+            (void)deregister_own(instance);
+        }
+        (void)snprintf(instance->node, sizeof(instance->node), "%s", node);
+        instance->is_registered = false;
+    }
+    return node != NULL;
 }
 
 bool instance_deregister(struct instance *instance)

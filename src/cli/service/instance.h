@@ -18,6 +18,7 @@ struct instance {
     const struct args *args;
     const int *interrupts; /* as in client_request; borrowed, and set before the first request */
     char id[INSTANCE_NAME_SIZE];
+    char node[INSTANCE_NAME_SIZE]; /* see instance_locate() */
     char heartbeat_id[INSTANCE_NAME_SIZE + 32];
     char successor_id[INSTANCE_NAME_SIZE + 32];
     char notes[32]; /* unique to this run */
@@ -71,6 +72,9 @@ void instance_announce(struct instance *instance);
 bool instance_is_released(struct instance *instance);
 
 /* The following functions return false if they failed or the outcome is unknown; see instance->call.response. */
+/* Chooses the catalog node, as each registration also does. If that has changed, the instance leaves the previous one,
+ * and is no longer registered. */
+bool instance_locate(struct instance *instance);
 bool instance_register(struct instance *instance);
 /* Updates the TTL check, and first registers the instance if it is missing. Does neither while another run owns it. */
 bool instance_heartbeat(struct instance *instance);

@@ -5,6 +5,7 @@
 
 #include "base/text/json_write.h"
 #include "cli/defaults.h"
+#include "cli/own_host.h"
 #include "cli/service/health_check.h"
 
 enum { DNS_LABEL_SIZE = 63 };
@@ -16,6 +17,14 @@ const char *registration_node(const struct args *args)
 
     (void)uname(&host); /* fails only for a bad pointer */
     return name != NULL ? name : host.nodename;
+}
+
+const char *registration_node_choose(struct call *call, const struct args *args, const char *id,
+                                     bool is_check)
+{
+    const char *name = args->node == NULL ? defaults_machine_name(NULL) : NULL;
+
+    return name != NULL ? own_host_choose(call, name, id, is_check) : registration_node(args);
 }
 
 bool registration_tag_next(const char **rest, struct rk_bytes *ret)

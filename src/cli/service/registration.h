@@ -4,7 +4,7 @@
 #ifndef RK_CLI_SERVICE_REGISTRATION_H
 #define RK_CLI_SERVICE_REGISTRATION_H
 
-#include "cli/cli.h"
+#include "cli/call.h"
 
 enum { REGISTRATION_SIZE_MAX = 64 << 10 };
 
@@ -32,5 +32,8 @@ bool registration_tag_next(const char **rest, struct rk_bytes *ret);
 
 /* Returns --node, the proxy's name or the host name, because a host's address may change and it may have several. */
 const char *registration_node(const struct args *args);
+/* The same, but returns the address where own_host_choose() does, and NULL if that fails. */
+const char *registration_node_choose(struct call *call, const struct args *args, const char *id,
+                                     bool is_check);
 
 #endif

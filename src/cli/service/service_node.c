@@ -5,7 +5,6 @@
 #include "base/net/local_proxy.h"
 #include "base/net/network.h"
 #include "cli/call.h"
-#include "cli/service/registration.h"
 
 enum { SHOWN_MAX = 5, NAME_SIZE = 256, ANSWER_MS = 5000 };
 
@@ -55,25 +54,19 @@ static json_t *instances_fetch(const struct cli *cli, const char *filter)
     return rows;
 }
 
-void service_node_hint(const struct cli *cli, const struct args *args, const char *id)
+void service_node_hint(const struct cli *cli, const char *node, const char *id)
 {
     char filter[NAME_SIZE + 16];
 
     (void)snprintf(filter, sizeof(filter), "ServiceID==`%s`", id);
     json_t *rows = strchr(id, '`') == NULL ? instances_fetch(cli, filter) : NULL;
-    fprintf(cli->err, "raftkv: %s: looked for %s on node %s", cli->what, id,
-            registration_node(args));
+    fprintf(cli->err, "raftkv: %s: looked for %s on node %s", cli->what, id, node);
     nodes_print(cli, ", but it is on ", rows);
 }
 
 /* The agent routes take the address of a machine with a named proxy for its name. */
 static bool is_address_of_proxy(const struct cli *cli, const char *node)
 {
-    uint8_t address[RK_IP_SIZE];
-
-    if (!rk_ip_parse(node, strlen(node), address)) {
-        return false;
-    }
     struct call call = call_begin(cli, "GET", "/v1/agent/checks", NULL);
     call.request.timeout_ms = ANSWER_MS;
     url_parameter(&call.url, "node", node);
@@ -85,21 +78,26 @@ static bool is_address_of_proxy(const struct cli *cli, const char *node)
     return has_proxy;
 }
 
-bool service_node_is_unknown(const struct cli *cli, const struct args *args)
+bool service_node_is_unknown(const struct cli *cli, const char *node)
 {
-    struct call call = call_begin(cli, "GET", "/v1/catalog/node/", registration_node(args));
+    struct call call = call_begin(cli, "GET", "/v1/catalog/node/", node);
+    uint8_t address[RK_IP_SIZE];
 
     call.request.timeout_ms = ANSWER_MS;
+    const bool is_read = call_send(&call);
+    /* The catalog also takes the address of a dead machine for its name, which the agent routes do not. */
+    const char *found = reply_text(json_object_get(call_json(&call), "Node"), "Node");
+    const bool is_absent =
+        rk_ip_parse(node, strlen(node), address)
+            ? strcmp(found, node) != 0 && !is_address_of_proxy(cli, node)
+            : rk_bytes_has_prefix(rk_buf_bytes(&call.response.body), rk_bytes_of("null"));
     /* Scripts for 0.6.0 may rely on the command succeeding with a proxy's default token. */
-    const bool is_unknown = call_send(&call) && call.response.omission == NULL &&
-                            !call.response.had_proxy_token && call.response.body.size >= 4 &&
-                            memcmp(call.response.body.data, "null", 4) == 0 &&
-                            !is_address_of_proxy(cli, registration_node(args));
+    const bool is_unknown =
+        is_read && is_absent && call.response.omission == NULL && !call.response.had_proxy_token;
     call_done(&call);
     if (is_unknown) {
         json_t *rows = fetch(cli, "/v1/catalog/nodes", "", NULL);
-        fprintf(cli->err, "raftkv: %s: nothing is registered on node %s", cli->what,
-                registration_node(args));
+        fprintf(cli->err, "raftkv: %s: nothing is registered on node %s", cli->what, node);
         nodes_print(cli, ", but on ", rows);
     }
     return is_unknown;

@@ -9,8 +9,8 @@
 #include "cli/cli.h"
 
 /* Reports the node on which instance `id` was not found, and a few nodes that have it. */
-void service_node_hint(const struct cli *cli, const struct args *args, const char *id);
+void service_node_hint(const struct cli *cli, const char *node, const char *id);
 /* Returns true, and lists a few existing nodes, if the catalog is known not to contain the node. */
-bool service_node_is_unknown(const struct cli *cli, const struct args *args);
+bool service_node_is_unknown(const struct cli *cli, const char *node);
 
 #endif

@@ -8,7 +8,6 @@
 #include "cli/app/run/delivery.h"
 #include "cli/backoff.h"
 #include "cli/first_read.h"
-#include "cli/service/registration.h"
 
 enum {
     FIRST_ANSWER_MS = 10 * 1000,
@@ -57,9 +56,9 @@ static enum feed_turn turn_of(const struct client_response *response, const char
 
 static void reader_describe(const struct feed *feed, struct call *call)
 {
-    if (feed->instance_id != NULL) {
-        url_parameter(&call->url, "instance", feed->instance_id);
-        url_parameter(&call->url, "node", registration_node(feed->args));
+    if (feed->instance != NULL) {
+        url_parameter(&call->url, "instance", feed->instance->id);
+        url_parameter(&call->url, "node", feed->instance->node);
     }
     if (feed->is_stale) {
         url_query(&call->url, "stale");
@@ -329,7 +328,7 @@ static bool instance_read(struct feed *feed, const struct instance *instance, ui
 
     feed->due_ms = rk_boottime_ms() + INTERVAL_MS;
     call_next(call, "GET", "/v1/app/", feed->args->words[2]);
-    feed->instance_id = is_of_instance ? instance->id : NULL;
+    feed->instance = is_of_instance ? instance : NULL;
     reader_describe(feed, call);
     call->request.timeout_ms = instance_timeout_ms(instance);
     call->request.is_blocking = feed->index != 0 && wait_ms > 0;

@@ -18,7 +18,7 @@ enum feed_turn {
 struct feed {
     struct child *child; /* its interrupts cancel any wait */
     const struct args *args;
-    const char *instance_id; /* borrowed; the instance for which the offer is read, or NULL */
+    const struct instance *instance; /* borrowed; the one for which the offer is read, or NULL */
     struct version offered;
     enum feed_turn turn;
     bool has_candidate; /* the app has a rollout */

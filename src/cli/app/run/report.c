@@ -17,7 +17,7 @@ static void body_begin(const struct presence *presence, struct rk_json *json, st
     rk_json_init(json, body, false);
     rk_json_object_begin(json);
     rk_json_member_text(json, "Instance", instance->id);
-    rk_json_member_text(json, "Node", registration_node(instance->args));
+    rk_json_member_text(json, "Node", instance->node);
     rk_json_member_text(json, "Applied", presence->applied);
     if (presence->job != NULL) {
         rk_json_member_text(json, "Job", presence->job);

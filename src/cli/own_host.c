@@ -1,0 +1,164 @@
+#include "cli/own_host.h"
+
+#include <inttypes.h>
+#include <sys/stat.h>
+
+#include "base/min.h"
+#include "base/net/local_proxy.h"
+#include "base/text/parse.h"
+#include "cli/defaults.h"
+#include "cli/input.h"
+#include "cli/settings_text.h"
+#include "cli/transfer.h"
+
+enum { PROXY_ANSWER_MS = 5000, TEXT_SIZE = 128 };
+
+/* Whether the notes of the proxy's check name this boot and this network namespace. */
+static bool is_from_here(const char *notes)
+{
+    FILE *file = fopen("/proc/sys/kernel/random/boot_id", "re");
+    struct stat network = {.st_ino = 0};
+    char boot[37] = "";
+    char text[TEXT_SIZE];
+
+    if (file != NULL) {
+        boot[fread(boot, 1, sizeof(boot) - 1, file)] = '\0';
+        (void)fclose(file);
+    }
+    (void)stat("/proc/self/ns/net", &network);
+    (void)snprintf(text, sizeof(text), "boot %s, network %" PRIu64 ".", boot,
+                   (uint64_t)network.st_ino);
+    return strstr(notes, text) != NULL;
+}
+
+/* Returns false unless `cluster join` has set up a proxy with this name. */
+static bool proxy_url_find(const char *name, char ret[TEXT_SIZE])
+{
+    char path[PATH_MAX];
+    char recorded[TEXT_SIZE];
+    char port[sizeof("65535")] = "";
+    uint64_t number = 0;
+    struct rk_buf text;
+
+    rk_buf_init(&text, SETTINGS_TEXT_SIZE_MAX);
+    if (defaults_find_file("", "proxy.env", path) && input_try_text(path, &text) &&
+        settings_text_get(rk_buf_bytes(&text), "RAFTKV_PROXY_NODE", recorded, sizeof(recorded)) &&
+        strcmp(recorded, name) == 0) {
+        (void)settings_text_get(rk_buf_bytes(&text), "PROXY_PORT", port, sizeof(port));
+    }
+    rk_buf_done(&text);
+    (void)snprintf(ret, TEXT_SIZE, "http://127.0.0.1:%s/v1/agent/self", port);
+    return rk_parse_u64(port, &number) == RK_OK;
+}
+
+/* Sets *is_taken if the proxy responds, which it does once it has decided on its name. The request has no token, because
+ * any user can listen on the port of a stopped proxy. */
+static void proxy_ask(const char *name, uint32_t timeout_ms, bool *is_taken)
+{
+    struct client_response response;
+    char url[TEXT_SIZE];
+
+    if (!proxy_url_find(name, url)) {
+        return;
+    }
+    CURL *easy = curl_easy_init();
+    client_response_init(&response);
+    curl_easy_setopt(easy, CURLOPT_URL, url);
+    curl_easy_setopt(easy, CURLOPT_PROXY, "");
+    curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
+    curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, (long)rk_min_u64(timeout_ms, PROXY_ANSWER_MS));
+    curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, transfer_body_take);
+    curl_easy_setopt(easy, CURLOPT_WRITEDATA, &response.body);
+    (void)curl_easy_perform(easy);
+    curl_easy_cleanup(easy);
+    json_t *self = json_loadb((const char *)response.body.data, response.body.size, 0, NULL);
+    const char *used = reply_text(json_object_get(self, "Config"), "NodeName");
+    if (*used != '\0') {
+        *is_taken = strcmp(used, name) != 0;
+    }
+    json_decref(self);
+    client_response_done(&response);
+}
+
+/* A token that may not read counts as finding nothing. */
+static bool read_send(struct call *call)
+{
+    if (call_send(call) || !client_may_pass(&call->response)) {
+        return true;
+    }
+    call->response.outcome = CLIENT_OUTCOME_NOT_DONE;
+    return false;
+}
+
+/* Without a word from the proxy, a check from this machine's address is taken for its own: the machine has rebooted, or
+ * the command runs in a container. */
+static bool name_check(struct call *call, const char *name, bool *ret_is_taken)
+{
+    char source[TEXT_SIZE];
+
+    call_next(call, "GET", "/v1/agent/checks", NULL);
+    url_parameter(&call->url, "node", name);
+    url_parameter(&call->url, "filter", "CheckID==`" PROXY_CHECK "`");
+    if (!read_send(call)) {
+        return false;
+    }
+    const char *notes = reply_text(json_object_get(call_json(call), PROXY_CHECK), "Notes");
+    *ret_is_taken = false;
+    if (call->response.source[0] != '\0' && !is_from_here(notes)) {
+        (void)snprintf(source, sizeof(source), " via %s, ", call->response.source);
+        *ret_is_taken = *notes != '\0' && strstr(notes, source) == NULL;
+        proxy_ask(name, call->request.timeout_ms, ret_is_taken);
+    }
+    return true;
+}
+
+bool own_host_name(struct call *call, const char **ret)
+{
+    const char *name = defaults_machine_name(NULL);
+    bool is_taken = false;
+    const bool is_known = name == NULL || name_check(call, name, &is_taken);
+
+    *ret = is_taken ? NULL : name;
+    return is_known;
+}
+
+/* If the address has no host, the response describes the host of the name. */
+static bool has_item(const json_t *response, const char *address, const char *id)
+{
+    for (size_t i = 0; i < json_array_size(response); i++) {
+        const json_t *check = json_array_get(response, i);
+        if (strcmp(reply_text(check, "CheckID"), id) == 0) {
+            return strcmp(reply_text(check, "Node"), address) == 0;
+        }
+    }
+    return strcmp(reply_text(json_object_get(response, "Node"), "Node"), address) == 0 &&
+           (*id == '\0' || json_object_get(json_object_get(response, "Services"), id) != NULL);
+}
+
+/* The address comes first, because an instance with that ID under the name may be the previous holder's. */
+const char *own_host_choose(struct call *call, const char *name, const char *id, bool is_check)
+{
+    static char address[RK_IP_TEXT_SIZE];
+    static char header[TEXT_SIZE];
+    bool uses_address = false;
+    bool is_taken = false;
+
+    if (!name_check(call, name, &is_taken)) {
+        return NULL;
+    }
+    memcpy(address, call->response.source, sizeof(address));
+    if (!is_taken && id != NULL && *address != '\0') {
+        call_next(call, "GET", is_check ? "/v1/health/node/" : "/v1/catalog/node/", address);
+        if (!read_send(call)) {
+            return NULL;
+        }
+        uses_address = has_item(call_json(call), address, id);
+    }
+    /* Without the header, members take the address for the name of a proxy there, which behind NAT is another machine's. */
+    uses_address = uses_address || is_taken;
+    if (uses_address) {
+        (void)snprintf(header, sizeof(header), PROXY_NODE_HEADER ": %s", address);
+    }
+    client_set_header(uses_address ? header : NULL);
+    return uses_address ? address : name;
+}

@@ -1,0 +1,146 @@
+"""commands.py RAFTKVD RAFTKV -- the cases of commands_follow_their_machine.sh.
+
+A check with the notes of another boot stands for the proxy of another machine."""
+import concurrent.futures
+import contextlib
+import http.server
+import json
+import os
+import subprocess
+import sys
+import threading
+from pathlib import Path
+
+from harness.cases import cases_in, run_cases_together, same
+from harness.cluster import Cluster
+from harness.waiting import wait_for_value
+
+RAFTKVD, RAFTKV = sys.argv[1:]
+ADDRESS = "127.0.0.1"
+
+
+class World(contextlib.ExitStack):
+    def __init__(self) -> None:
+        super().__init__()
+        self.cluster = self.enter_context(Cluster(RAFTKVD, 1, ["--busy-poll=off"]))
+        self.node, self.folder = self.cluster.nodes[0], Path(self.cluster.directory)
+        self.environment = dict(os.environ, RAFTKV_ADDR=f"http://{self.node.client}",
+                                RAFTKV_CLIENT_ENV="/dev/null", RAFTKV_PROXY_NODE="image")
+
+    def put(self, path: str, body: object = None) -> str:
+        got = self.node.request("PUT", "/v1/" + path, body)
+        same(got.status, 200, f"{path}: {got.body}")
+        return got.body
+
+    def run(self, words: str) -> None:
+        subprocess.run([RAFTKV, *words.split()], env=self.environment, check=True, timeout=60)
+
+    def start(self, *words: str) -> subprocess.Popen:
+        process = self.enter_context(subprocess.Popen(words, env=self.environment, cwd=self.folder))
+        self.callback(process.terminate)
+        return process
+
+    def original_start(self, source: str = "192.0.2.1") -> None:
+        """The check is removed 13 s after its last renewal."""
+        def renew() -> None:
+            while not self.stop.wait(0.5):
+                self.node.request("PUT", "/v1/agent/check/pass/_raftkv_proxy?node=image")
+        self.put("agent/check/register?node=image",
+                 {"ID": "_raftkv_proxy", "Name": "proxy", "TTL": "1h", "Status": "passing",
+                  "Notes": f"192.0.2.1 via {source}, boot other, network 1."})
+        self.stop = threading.Event()
+        self.callback(self.stop.set)
+        threading.Thread(target=renew, daemon=True).start()
+
+    def original_end(self) -> None:
+        self.put("agent/check/deregister/_raftkv_proxy?node=image")
+
+    def hosts(self, service: str, query: str = "?passing") -> list[str]:
+        return sorted(each["Node"]["Node"] for each in self.node.json(f"/v1/health/service/{service}{query}"))
+
+
+def test_a_clone_finds_its_own_instances_with_and_without_the_name() -> None:
+    with World() as world:
+        world.original_start()
+        world.run("service register web --node image")
+        file = world.folder / "web.json"
+        file.write_text(json.dumps({"service": {"name": "web"}, "check": {"name": "disk", "ttl": "1h"}}))
+        for has_name in False, True:
+            world.run("service register web --port 80")
+            if has_name:
+                world.original_end()
+            world.run("service register web --port 81")
+            same(world.hosts("web"), [ADDRESS, "image"])
+            world.run("service maintenance web on")
+            same(world.hosts("web"), ["image"])
+            world.run("service maintenance web off")
+            world.run("service maintenance --host on")
+            same(world.hosts("web"), [] if has_name else ["image"])
+            world.run("service maintenance --host off")
+            world.run("service deregister web")
+            same(world.hosts("web", ""), ["image"])
+        world.original_start()
+        world.run(f"service register --file {file}")
+        world.original_end()
+        world.run(f"service deregister --file {file}")
+        same(world.hosts("web", ""), ["image"])
+        same(world.node.json(f"/v1/catalog/node/{ADDRESS}"), None)
+
+
+def test_the_local_proxy_decides_and_gets_no_token() -> None:
+    tokens = []
+
+    class Proxy(http.server.BaseHTTPRequestHandler):
+        def do_GET(self) -> None:
+            tokens.append(self.headers["X-Consul-Token"])
+            self.wfile.write(b'HTTP/1.0 200 OK\r\n\r\n{"Config": {"NodeName": "n1"}}')
+
+    with World() as world, http.server.HTTPServer((ADDRESS, 0), Proxy) as proxy:
+        threading.Thread(target=proxy.serve_forever, daemon=True).start()
+        world.callback(proxy.shutdown)
+        world.original_start(ADDRESS)
+        world.run("service register rebooted")
+        same(world.hosts("rebooted"), ["image"])
+        (world.folder / "client.env").write_text(f"RAFTKV_ADDR=http://{world.node.client}\nRAFTKV_CA=/dev/null\n")
+        (world.folder / "proxy.env").write_text(f"RAFTKV_PROXY_NODE=image\nPROXY_PORT={proxy.server_port}\n")
+        world.environment |= {"RAFTKV_CLIENT_ENV": str(world.folder / "client.env"), "RAFTKV_TOKEN": "secret"}
+        world.run("service register behind-nat")
+        same(world.hosts("behind-nat"), [ADDRESS])
+        same(tokens, [None])
+
+
+def test_running_commands_leave_a_name_that_another_machine_gets() -> None:
+    with World() as world:
+        world.put("kv/shop.json", {"a": 1})
+        world.run("app set shop --layer shop.json")
+        commands = [world.start(RAFTKV, *words, "--port", "0", "--ttl", "3s", "--", "sleep", "600")
+                    for words in (("service", "run", "web"), ("app", "run", "shop"))]
+        wait_for_value("the instances", lambda: world.hosts("web") + world.hosts("shop"), ["image"] * 2)
+        world.original_start()
+        wait_for_value("the move", lambda: world.hosts("web") + world.hosts("shop"), [ADDRESS] * 2)
+        same(world.hosts("web", "") + world.hosts("shop", ""), [ADDRESS] * 2)
+        world.start(RAFTKV, "lock", "job", "--", "sleep", "600")
+        wait_for_value("the session", lambda: [it["Node"] for it in world.node.json("/v1/session/list")], ["n1"])
+        world.original_end()
+        for command in commands:
+            command.terminate()
+            command.wait(60)
+        same(world.hosts("web", "") + world.hosts("shop", ""), [])
+
+
+def test_a_blocking_query_for_an_address_follows_the_proxy() -> None:
+    with World() as world, concurrent.futures.ThreadPoolExecutor(1) as pool:
+        path = f"/v1/catalog/node/{ADDRESS}"
+        world.put("agent/check/register?node=n1", {"ID": "_raftkv_proxy", "Name": "proxy", "TTL": "1h"})
+        same(world.node.json(path), None, "the host of a member")
+        world.put("agent/check/deregister/_raftkv_proxy?node=n1")
+        world.run("service register web")
+        for change, is_found in (world.original_start, True), (world.original_end, False):
+            index = world.node.request("GET", path).headers["X-Consul-Index"]
+            waiting = pool.submit(world.node.json, f"{path}?index={index}&wait=10m")
+            change()
+            same(waiting.result() is not None, is_found)
+            same(world.node.json(path) is not None, is_found)
+
+
+run_cases_together(cases_in(globals()))
