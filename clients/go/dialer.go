@@ -6,8 +6,10 @@ import (
 	"errors"
 	"math/rand"
 	"net"
+	"runtime"
 	"sort"
 	"sync"
+	"syscall"
 	"time"
 )
 
@@ -15,6 +17,23 @@ const (
 	dialTimeout = 30 * time.Second // the transport lets a dial outlive its request
 	dialStagger = 250 * time.Millisecond
 )
+
+// watchedDialer's connections fail when the node's kernel stops acknowledging, however long the TTL
+// is. Keepalive alone would not end a connection on which a request is still unacknowledged.
+var watchedDialer = net.Dialer{
+	KeepAlive: 4 * time.Second,
+	Control: func(_, _ string, connection syscall.RawConn) error {
+		return connection.Control(func(fd uintptr) { setUserTimeout(syscall.SetsockoptInt, fd) })
+	},
+}
+
+// setUserTimeout is generic because the type of a socket differs between systems.
+func setUserTimeout[Socket ~int | ~uintptr](set func(Socket, int, int, int) error, fd uintptr) {
+	const tcpUserTimeout, milliseconds = 18, 8000
+	if runtime.GOOS == "linux" {
+		_ = set(Socket(fd), syscall.IPPROTO_TCP, tcpUserTimeout, milliseconds)
+	}
+}
 
 // tlsError is a handshake that failed for another reason than a timeout.
 type tlsError struct{ error }
@@ -107,7 +126,7 @@ func dialFirst(ctx context.Context, network string, addresses []string, port str
 		var nextDue <-chan time.Time
 		if len(addresses) > 0 {
 			go func(address string) {
-				connection, err := new(net.Dialer).DialContext(ctx, network, net.JoinHostPort(address, port))
+				connection, err := watchedDialer.DialContext(ctx, network, net.JoinHostPort(address, port))
 				select {
 				case results <- attempt{connection, address, err}:
 				case <-decided:

@@ -2,23 +2,28 @@
 #include "cli/connections.h"
 
 #include <fcntl.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include "base/assert.h"
 #include "cli/backoff.h"
 
-enum { LIFETIME_MS_MAX = 3600 * 1000 };
+enum { LIFETIME_MS_MAX = 3600 * 1000, IDLE_S = 4, DEAD_MS = 8000 };
 
 static CURLSH *share;
 static uint64_t expires_ms; /* 0: `share` is NULL, or only running requests may use it */
 static curl_socket_t last_socket = CURL_SOCKET_BAD;
 
-/* A child command must not inherit an authenticated connection. */
+/* A child command must not inherit an authenticated connection. Keepalive alone would not end a connection on which a
+ * request is still unacknowledged. */
 static int on_open(void *context, curl_socket_t socket, curlsocktype purpose)
 {
-    (void)context;
     (void)purpose;
+    if (context != NULL) {
+        (void)setsockopt(socket, IPPROTO_TCP, TCP_USER_TIMEOUT, context, sizeof(unsigned));
+    }
     return fcntl(socket, F_SETFD, FD_CLOEXEC) == 0 ? CURL_SOCKOPT_OK : CURL_SOCKOPT_ERROR;
 }
 
@@ -37,6 +42,17 @@ void connections_clear(void)
     if (share != NULL && curl_share_cleanup(share) == CURLSHE_OK) {
         share = NULL;
     }
+}
+
+void connections_watch(CURL *easy)
+{
+    static unsigned dead_ms = DEAD_MS;
+
+    curl_easy_setopt(easy, CURLOPT_TCP_KEEPALIVE, 1L);
+    curl_easy_setopt(easy, CURLOPT_TCP_KEEPIDLE, (long)IDLE_S);
+    curl_easy_setopt(easy, CURLOPT_TCP_KEEPINTVL, 1L);
+    curl_easy_setopt(easy, CURLOPT_SOCKOPTFUNCTION, on_open);
+    curl_easy_setopt(easy, CURLOPT_SOCKOPTDATA, &dead_ms);
 }
 
 void connections_attach(CURL *easy, bool is_repeatable)

@@ -21,4 +21,8 @@ void connections_disconnect(void);
 /* Discards all connections and sessions. Running requests are not affected. */
 void connections_clear(void);
 
+/* Makes a new connection of the request fail once the node's kernel has acknowledged nothing for 8 s, as after a firewall
+ * has lost its state. A node that is only slow still acknowledges. */
+void connections_watch(CURL *easy);
+
 #endif

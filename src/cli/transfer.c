@@ -308,6 +308,9 @@ static void timeouts_set(struct transfer *transfer, uint32_t untried)
     curl_easy_setopt(
         transfer->easy, CURLOPT_CONNECTTIMEOUT_MS,
         (long)(transfer->handshake_ms > connect_ms ? transfer->handshake_ms : connect_ms));
+    if (is_repeatable(transfer) && !transfer->is_stream) { /* a stream has its own limit */
+        connections_watch(transfer->easy);
+    }
     if (has_others && is_repeatable(transfer) && !transfer->request->is_blocking) {
         curl_easy_setopt(transfer->easy, CURLOPT_LOW_SPEED_LIMIT, 1L);
         curl_easy_setopt(transfer->easy, CURLOPT_LOW_SPEED_TIME, (long)SILENCE_S);

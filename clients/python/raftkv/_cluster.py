@@ -154,6 +154,14 @@ def lifetime_s(token: dict[str, Any]) -> float:
     return (expires - created).total_seconds()
 
 
+def _watch(connection: socket.socket) -> None:
+    """Makes the connection fail once the node's kernel has acknowledged nothing for 8 s."""
+    connection.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
+    for name, value in ("TCP_KEEPIDLE", 4), ("TCP_KEEPINTVL", 1), ("TCP_USER_TIMEOUT", 8000):
+        with contextlib.suppress(AttributeError, OSError):  # not every system has each option
+            connection.setsockopt(socket.IPPROTO_TCP, getattr(socket, name), value)
+
+
 class Connection:
     """A persistent connection to one address at a time. Other threads may call only interrupt()."""
 
@@ -286,6 +294,7 @@ class Connection:
                     attempt.settimeout(timeout_s)
                     attempt.connect(address)
                     attempt.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+                    _watch(attempt)
                     return attempt.dup()
             except OSError as error:  # a name often has an IPv6 address that the node does not listen on
                 if len(self._addresses) == 1 or isinstance(error, TimeoutError):

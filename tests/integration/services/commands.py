@@ -3,20 +3,24 @@
 A check with the notes of another boot stands for the proxy of another machine."""
 import concurrent.futures
 import contextlib
+import ctypes
 import http.server
 import json
 import os
+import re
 import subprocess
 import sys
 import threading
 from pathlib import Path
 
-from harness.cases import cases_in, run_cases_together, same
+from harness.cases import cases_in, check, run_cases_together, same
 from harness.cluster import Cluster
-from harness.waiting import wait_for_value
+from harness.waiting import wait_for, wait_for_value
 
 RAFTKVD, RAFTKV = sys.argv[1:]
 ADDRESS = "127.0.0.1"
+LIBRARY = Path(__file__).resolve().parents[3] / "clients/python"
+CLONE_NEWNET = 0x40000000
 
 
 class World(contextlib.ExitStack):
@@ -101,7 +105,7 @@ def test_the_local_proxy_decides_and_gets_no_token() -> None:
         world.original_start(ADDRESS)
         world.run("service register rebooted")
         same(world.hosts("rebooted"), ["image"])
-        (world.folder / "client.env").write_text(f"RAFTKV_ADDR=http://{world.node.client}\nRAFTKV_CA=/dev/null\n")
+        (world.folder / "client.env").write_text(f"RAFTKV_ADDR={world.node.client}\nRAFTKV_CA=/dev/null\n")
         (world.folder / "proxy.env").write_text(f"RAFTKV_PROXY_NODE=image\nPROXY_PORT={proxy.server_port}\n")
         world.environment |= {"RAFTKV_CLIENT_ENV": str(world.folder / "client.env"), "RAFTKV_TOKEN": "secret"}
         world.run("service register behind-nat")
@@ -120,7 +124,8 @@ def test_running_commands_leave_a_name_that_another_machine_gets() -> None:
         wait_for_value("the move", lambda: world.hosts("web") + world.hosts("shop"), [ADDRESS] * 2)
         same(world.hosts("web", "") + world.hosts("shop", ""), [ADDRESS] * 2)
         world.start(RAFTKV, "lock", "job", "--", "sleep", "600")
-        wait_for_value("the session", lambda: [it["Node"] for it in world.node.json("/v1/session/list")], ["n1"])
+        sessions = wait_for("the session", lambda: world.node.json("/v1/session/list"))
+        same(sessions[0]["Node"], "n1")
         world.original_end()
         for command in commands:
             command.terminate()
@@ -141,6 +146,45 @@ def test_a_blocking_query_for_an_address_follows_the_proxy() -> None:
             change()
             same(waiting.result() is not None, is_found)
             same(world.node.json(path) is not None, is_found)
+
+
+def forgotten_waits_resume() -> None:
+    if ctypes.CDLL(None).unshare(CLONE_NEWNET) != 0:
+        print("skipped: cannot make a network namespace")
+        return
+
+    def waiting_ports() -> list[str]:
+        """Those of the connections that have carried nothing for a second."""
+        text = subprocess.check_output(["ss", "-tniOH", "state", "established", "dst", world.node.client],
+                                       text=True)
+        return re.findall(r"127.0.0.1:(\d+) .* lastsnd:\d{4}", text)
+
+    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
+    subprocess.run("ip rule add pref 9 lookup local && ip rule delete pref 0", shell=True, check=True)
+    with World() as world:
+        world.put("kv/shop.json", {"a": "old"})
+        world.run("app set shop --layer shop.json")
+        session = json.loads(world.put("session/create"))["ID"]
+        world.put(f"kv/job?acquire={session}")
+        world.environment["PYTHONPATH"] = str(LIBRARY)
+        world.start(RAFTKV, "lock", "--ttl", "1h", "job", "--", "touch", "locked")
+        world.start(sys.executable, "-Bc", "import raftkv, signal; "
+                    "raftkv.start('shop', ttl=600, apply=lambda it: open(it['a'], 'w').close()); "
+                    "signal.pause()")
+        wait_for("the waits", lambda: (world.folder / "old").exists() and len(waiting_ports()) == 2)
+        for port in waiting_ports():
+            for end in "sport", "dport":
+                subprocess.run(f"ip rule add pref 1 ipproto tcp {end} {port} blackhole".split(), check=True)
+        world.put(f"kv/job?release={session}")
+        world.put("kv/shop.json", {"a": "new"})
+        check(not (world.folder / "locked").exists(), "the connection still works")
+        for file in "locked", "new":
+            wait_for(f"the file {file}", (world.folder / file).exists, 90)
+
+
+def test_waits_resume_after_a_firewall_forgets_their_connections() -> None:
+    with concurrent.futures.ThreadPoolExecutor(1) as pool:  # a namespace belongs to a thread
+        pool.submit(forgotten_waits_resume).result()
 
 
 run_cases_together(cases_in(globals()))
