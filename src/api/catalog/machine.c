@@ -127,6 +127,14 @@ bool machine_is_allowed_by_address(const struct api_call *call, const struct hos
     struct acl_rights unless_denied = *rights;
 
     unless_denied.allows_by_default = true;
+    (void)snprintf(text, sizeof(text), "%.*s", (int)address.size, (const char *)address.data);
+    if (rk_bytes_equal(item.node, address)) {
+        return registry_number(&item.record, REGISTRY_NODE_IS_HOST) != 0 &&
+               name_at(call->root, text, name) &&
+               acl_allows(rights, ACL_NODE, rk_bytes_of(name), ACL_WRITE) &&
+               !acl_allows(rights, ACL_NODE, address, ACL_WRITE) &&
+               acl_allows(&unless_denied, ACL_NODE, address, ACL_READ);
+    }
     /* A general rule must not override a stricter one for the name. */
     if (address.size == 0 || !acl_allows(rights, ACL_NODE, address, ACL_WRITE) ||
         acl_allows(rights, ACL_NODE, REGISTRY_BYTES(""), ACL_WRITE) ||
@@ -134,7 +142,6 @@ bool machine_is_allowed_by_address(const struct api_call *call, const struct hos
         !acl_allows(&unless_denied, ACL_NODE, item.node, ACL_READ)) {
         return false;
     }
-    (void)snprintf(text, sizeof(text), "%.*s", (int)address.size, (const char *)address.data);
     return name_at(call->root, text, name) && rk_bytes_equal_text(host_name(host), name);
 }
 

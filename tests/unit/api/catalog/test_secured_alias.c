@@ -101,6 +101,27 @@ START_TEST(address_needs_the_rights_for_the_name)
 }
 END_TEST
 
+START_TEST(rule_for_the_name_allows_maintenance_of_the_address_while_the_proxy_runs)
+{
+    const char *request = "PUT agent/maintenance?enable=true&node=" ADDRESS;
+    const struct uuid own = secured_token("node `m` { policy = `write` }");
+    const struct uuid other = secured_token("node `unwatched` { policy = `write` }");
+    const struct uuid denied =
+        secured_token("node `m` { policy = `write` } node `" ADDRESS "` { policy = `deny` }");
+
+    secured_do("PUT catalog/register", "{'Node':'" ADDRESS "','Address':'" ADDRESS "'}");
+    secured_expect(own.text, request, "", 403, "");
+    secured_do(DEREGISTER, BY_ADDRESS);
+    secured_do("PUT agent/service/register", "{'Name':'early'}");
+    secured_expect(other.text, request, "", 403, "");
+    secured_expect(denied.text, request, "", 403, "");
+    secured_expect(own.text, request, "", 200, "");
+    ck_assert(!has("GET health/service/early?passing", "early"));
+    secured_do("PUT agent/check/deregister/_raftkv_proxy?node=m", "");
+    secured_expect(own.text, request, "", 403, "");
+}
+END_TEST
+
 TEST_SUITE(secured_alias)
 {
     tcase_add_checked_fixture(tcase, setup, secured_close);
@@ -110,4 +131,5 @@ TEST_SUITE(secured_alias)
     tcase_add_test(tcase, node_with_the_address_as_its_name_comes_first);
     tcase_add_test(tcase, address_never_stands_for_a_node_of_the_catalog_api);
     tcase_add_test(tcase, address_needs_the_rights_for_the_name);
+    tcase_add_test(tcase, rule_for_the_name_allows_maintenance_of_the_address_while_the_proxy_runs);
 }
