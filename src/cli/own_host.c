@@ -1,35 +1,15 @@
 #include "cli/own_host.h"
 
-#include <inttypes.h>
-#include <sys/stat.h>
-
 #include "base/min.h"
 #include "base/net/local_proxy.h"
 #include "base/text/parse.h"
+#include "cli/boot.h"
 #include "cli/defaults.h"
 #include "cli/input.h"
 #include "cli/settings_text.h"
 #include "cli/transfer.h"
 
 enum { PROXY_ANSWER_MS = 5000, TEXT_SIZE = 128 };
-
-/* Whether the notes of the proxy's check name this boot and this network namespace. */
-static bool is_from_here(const char *notes)
-{
-    FILE *file = fopen("/proc/sys/kernel/random/boot_id", "re");
-    struct stat network = {.st_ino = 0};
-    char boot[37] = "";
-    char text[TEXT_SIZE];
-
-    if (file != NULL) {
-        boot[fread(boot, 1, sizeof(boot) - 1, file)] = '\0';
-        (void)fclose(file);
-    }
-    (void)stat("/proc/self/ns/net", &network);
-    (void)snprintf(text, sizeof(text), "boot %s, network %" PRIu64 ".", boot,
-                   (uint64_t)network.st_ino);
-    return strstr(notes, text) != NULL;
-}
 
 /* Returns false unless `cluster join` has set up a proxy with this name. */
 static bool proxy_url_find(const char *name, char ret[TEXT_SIZE])
@@ -104,7 +84,7 @@ static bool name_check(struct call *call, const char *name, bool *ret_is_taken)
     }
     const char *notes = reply_text(json_object_get(call_json(call), PROXY_CHECK), "Notes");
     *ret_is_taken = false;
-    if (call->response.source[0] != '\0' && !is_from_here(notes)) {
+    if (call->response.source[0] != '\0' && !boot_is_in(boot_read(), notes)) {
         (void)snprintf(source, sizeof(source), " via %s, ", call->response.source);
         *ret_is_taken = *notes != '\0' && strstr(notes, source) == NULL;
         proxy_ask(name, call->request.timeout_ms, ret_is_taken);

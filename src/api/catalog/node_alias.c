@@ -7,11 +7,10 @@
 #include "api/router.h"
 #include "base/equal.h"
 #include "base/min.h"
+#include "base/net/local_proxy.h"
 #include "registry/check.h"
 #include "registry/endpoint.h"
 #include "statemachine/lookup.h"
-
-#define POLICY_PREFIX "raftkv-machine-"
 
 struct search {
     const struct sm_root *root;
@@ -47,7 +46,7 @@ static void claimed_hosts_consider(struct search *search)
     while (acl_next(search->root->registry.rows, ACL_POLICIES, policy.id, &policy)) {
         const struct rk_bytes rules = policy.fields[ACL_POLICY_RULES];
         const bool is_claim =
-            rk_bytes_has_prefix(policy.fields[ACL_HANDLE], REGISTRY_BYTES(POLICY_PREFIX));
+            rk_bytes_has_prefix(policy.fields[ACL_HANDLE], REGISTRY_BYTES(PROXY_MACHINE_POLICY));
         for (uint32_t i = 0; is_claim && i < acl_rules_count(rules); i++) {
             const struct acl_rule rule = acl_rule_at(rules, i);
             if (rule.resource == ACL_NODE && !rule.is_prefix) {

@@ -8,16 +8,6 @@
 /* An election can restart the check's TTL once, and the proxy reads it only every few seconds. */
 enum { SUCCESSION_MS = (2 * PROXY_CHECK_TTL_MS) + 4000 };
 
-/* Linux gives a new network namespace the inode of one that has ended, but never its cookie. */
-static bool has_own_boot(const struct proxy_name *name, const char *notes)
-{
-    const char *boot = strstr(notes, name->boot);
-    const char *cookie = boot != NULL ? boot + strlen(name->boot) : NULL;
-
-    return cookie != NULL &&
-           (*cookie == '\0' || name->cookie[0] == '\0' || strcmp(cookie, name->cookie) == 0);
-}
-
 /* A copy of a running virtual machine has the same boot. It shows by notes that this process has not written. */
 static bool is_of_copy(const struct proxy_name *name, const char *notes)
 {
@@ -27,11 +17,12 @@ static bool is_of_copy(const struct proxy_name *name, const char *notes)
 enum proxy_name_step proxy_name_judge(struct proxy_name *name, const char *notes, const char *place,
                                       bool is_fresh, uint64_t now_ms)
 {
-    const bool is_own = has_own_boot(name, notes) && (is_fresh || !is_of_copy(name, notes));
+    const bool is_own = boot_is_in(name->boot, notes) && (is_fresh || !is_of_copy(name, notes));
 
     if (is_own || *notes == '\0') {
         (void)snprintf(name->seen, sizeof(name->seen), "%s", notes);
-        (void)snprintf(name->sent, sizeof(name->sent), "%s%s%s", place, name->boot, name->cookie);
+        (void)snprintf(name->sent, sizeof(name->sent), "%s%s%s", place, name->boot.id,
+                       name->boot.cookie);
         return !is_own                          ? PROXY_NAME_CLAIM
                : strcmp(notes, name->sent) == 0 ? PROXY_NAME_RENEW
                                                 : PROXY_NAME_REWRITE;

@@ -1,12 +1,13 @@
 /* name.h -- decides from the notes of PROXY_CHECK whether the proxy's name is this machine's.
  *
- * The notes are "LOCAL via SOURCE, boot ID, network INODE. cookie COOKIE." Those of 0.7.0 end before the cookie, and so do those
- * of a kernel without SO_NETNS_COOKIE. No function here does I/O. Thread: the main one. */
+ * The notes are "LOCAL via SOURCE, " and then the boot. No function here does I/O. Thread: the main one. */
 #ifndef RK_CLI_PROXY_NAME_H
 #define RK_CLI_PROXY_NAME_H
 
 #include <stdbool.h>
 #include <stdint.h>
+
+#include "cli/boot.h"
 
 enum { PROXY_NOTES_SIZE = 256 };
 
@@ -18,10 +19,9 @@ enum proxy_name_step {
     PROXY_NAME_YIELD,   /* another machine has the name */
 };
 
-/* Zero-initialize it, and set the first two fields. */
+/* Zero-initialize it, and set `boot`. */
 struct proxy_name {
-    char boot[80];   /* "boot ID, network INODE." */
-    char cookie[32]; /* " cookie COOKIE.", or "" */
+    struct boot boot;
     char seen[PROXY_NOTES_SIZE];
     char sent[PROXY_NOTES_SIZE];
     uint64_t taken_ms; /* since when another machine has had the name, or 0 */

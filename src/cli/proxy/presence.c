@@ -1,10 +1,5 @@
 #include "cli/proxy/presence.h"
 
-#include <inttypes.h>
-#include <sys/socket.h>
-#include <sys/stat.h>
-#include <unistd.h>
-
 #include "base/clock.h"
 #include "base/net/http_status.h"
 #include "cli/proxy/reconcile.h"
@@ -13,32 +8,9 @@
 
 enum { RENEW_MS = 3000, RETRY_MS = 500, READ_MS = 14000, KNOWN_MS = 10000, PLACE_SIZE = 128 };
 
-/* Containers share the boot ID, and differ in their network namespace. */
 void proxy_presence_init(struct proxy_presence *presence, struct proxy *proxy)
 {
-    struct proxy_name *identity = &proxy->identity;
-    FILE *file = fopen("/proc/sys/kernel/random/boot_id", "re");
-    const int trial = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-    struct stat network = {.st_ino = 0};
-    uint64_t cookie = 0;
-    char id[40] = "";
-
-    if (file != NULL) {
-        id[fread(id, 1, sizeof(id) - 1, file)] = '\0';
-        id[strcspn(id, "\n")] = '\0';
-        (void)fclose(file);
-    }
-    (void)stat("/proc/self/ns/net", &network);
-    (void)snprintf(identity->boot, sizeof(identity->boot), "boot %s, network %" PRIu64 ".", id,
-                   (uint64_t)network.st_ino);
-    if (trial >= 0) {
-        if (getsockopt(trial, SOL_SOCKET, SO_NETNS_COOKIE, &cookie, &(socklen_t){sizeof(cookie)}) ==
-            0) {
-            (void)snprintf(identity->cookie, sizeof(identity->cookie), " cookie %" PRIu64 ".",
-                           cookie);
-        }
-        (void)close(trial);
-    }
+    proxy->identity.boot = boot_read();
     *presence = (struct proxy_presence){.proxy = proxy, .epoch = UINT32_MAX};
 }
 

@@ -25,7 +25,7 @@ bool proxy_has_address(const char *address)
 
 static const char *boot_of(const struct proxy *proxy, char ret[BOOT_SIZE])
 {
-    (void)snprintf(ret, BOOT_SIZE, "%s%s", proxy->identity.boot, proxy->identity.cookie);
+    (void)snprintf(ret, BOOT_SIZE, "%s%s", proxy->identity.boot.id, proxy->identity.boot.cookie);
     return ret;
 }
 

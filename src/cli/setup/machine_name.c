@@ -1,11 +1,10 @@
 #include "cli/setup/machine_name.h"
 
-#include <inttypes.h>
-#include <sys/stat.h>
 #include <sys/utsname.h>
 
 #include "base/clock.h"
 #include "base/net/http_status.h"
+#include "cli/boot.h"
 #include "cli/setup/node_process.h"
 #include "cli/setup/requests.h"
 
@@ -114,20 +113,6 @@ static bool choose(struct claim *claim, bool is_new, char name[RK_NODE_NAME_SIZE
 
 /* -- who has a name -- */
 
-/* Whether the notes of a proxy's check are from this boot and network namespace (cli/proxy/presence.h). */
-static bool is_from_here(const char *notes)
-{
-    struct stat network = {.st_ino = 0};
-    char boot[40] = "";
-    char mark[sizeof(boot) + 48];
-
-    (void)process_read_line("/proc/sys/kernel/random/boot_id", boot, sizeof(boot));
-    (void)stat("/proc/self/ns/net", &network);
-    (void)snprintf(mark, sizeof(mark), "boot %s, network %" PRIu64 ".", boot,
-                   (uint64_t)network.st_ino);
-    return strstr(notes, mark) != NULL;
-}
-
 static bool holder_read(struct site *site, const char *name, enum holder *ret)
 {
     char path[RK_NODE_NAME_SIZE_MAX + 48];
@@ -135,7 +120,9 @@ static bool holder_read(struct site *site, const char *name, enum holder *ret)
     (void)snprintf(path, sizeof(path), "/v1/agent/checks?consistent&node=%s", name);
     json_t *checks = requests_fetch(site, "GET", path, NULL);
     const char *notes = reply_text(json_object_get(checks, PROXY_CHECK), "Notes");
-    *ret = *notes == '\0' ? HOLDER_NONE : is_from_here(notes) ? HOLDER_SELF : HOLDER_OTHER;
+    *ret = *notes == '\0'                   ? HOLDER_NONE
+           : boot_is_in(boot_read(), notes) ? HOLDER_SELF
+                                            : HOLDER_OTHER;
     json_decref(checks);
     return checks != NULL;
 }

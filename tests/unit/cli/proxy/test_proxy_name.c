@@ -12,7 +12,7 @@
 
 static struct proxy_name name_new(void)
 {
-    return (struct proxy_name){.boot = BOOT, .cookie = " cookie 7."};
+    return (struct proxy_name){.boot = {BOOT, " cookie 7."}};
 }
 
 START_TEST(starting_proxy_tells_its_own_check_from_others)
@@ -41,7 +41,7 @@ END_TEST
 
 START_TEST(inode_decides_without_a_cookie)
 {
-    struct proxy_name name = {.boot = BOOT};
+    struct proxy_name name = {.boot = {BOOT, ""}};
 
     ck_assert_int_eq(proxy_name_judge(&name, HERE BOOT, HERE, true, 1), PROXY_NAME_RENEW);
     ck_assert_int_eq(proxy_name_judge(&name, HERE "boot a, network 2.", HERE, true, 1),
