@@ -1,0 +1,206 @@
+"""identity.py RAFTKVD RAFTKV -- the cases of proxy_follows_its_machine.sh.
+
+Each case has a node on a bridge of its own, and machines that are network namespaces."""
+import concurrent.futures
+import contextlib
+import ctypes
+import json
+import os
+import socket
+import subprocess
+import sys
+import tempfile
+import unittest
+from collections.abc import Callable
+from pathlib import Path
+
+from harness.cases import cases_in, check, run_cases_together, same
+from harness.cluster import Node
+from harness.proxy import Proxy
+from harness.waiting import wait_for, wait_for_value
+
+RAFTKVD, RAFTKV = sys.argv[1:]
+CLONE_NEWNS, CLONE_NEWNET = 0x20000, 0x40000000
+LIBC = ctypes.CDLL(None)
+LONG_TTL = {"TTL": "1h", "Status": "passing"}
+
+
+def shell(command: str) -> None:
+    subprocess.run(command, shell=True, check=True)
+
+
+def namespace_make() -> None:
+    if LIBC.unshare(CLONE_NEWNET) != 0:
+        raise unittest.SkipTest("cannot make a network namespace")
+    shell("ip link set lo up")
+
+
+class Machine:
+    """A namespace belongs to a thread, so everything on the machine is done by its thread."""
+
+    def __init__(self, world: "World", number: int, state: str) -> None:
+        self.thread = world.enter_context(concurrent.futures.ThreadPoolExecutor(1))
+        self.run(namespace_make)
+        home = self.run(lambda: os.readlink("/proc/thread-self").rsplit("/", 1)[1])
+        shell(f"ip link add m{number} up master switch type veth peer name eth0 netns {home}")
+        self.run(shell, f"ip link set eth0 up && ip address add 10.0.0.{number}/24 dev eth0")
+        flags = ["--node", "m", "--members-file", f"{world.folder}/{state}"]
+        self.proxy = self.run(Proxy, RAFTKV, world.folder, [world.node.client], flags)
+        world.callback(self.proxy.kill)
+        world.push(lambda failure, *_: failure and print(self.proxy.log()))
+
+    def run(self, function: Callable, *arguments: object) -> object:
+        return self.thread.submit(function, *arguments).result()
+
+    def start(self) -> "Machine":
+        self.run(self.proxy.__enter__)
+        return self
+
+    def put(self, path: str, body: object = None) -> None:
+        got = self.run(self.proxy.request, "PUT", "/v1/" + path, body)
+        same(got.status, 200, f"{path}: {got.body}")
+
+    def register(self, name: str, **fields: object) -> None:
+        self.put("agent/service/register", {"Name": "web", "ID": name} | fields)
+
+    def name(self) -> str:
+        return (self.run(self.proxy.json, "/v1/agent/self") or {"Config": {}})["Config"].get("NodeName")
+
+
+class World(contextlib.ExitStack):
+    def __enter__(self) -> "World":
+        namespace_make()
+        shell("ip link add switch address 02:00:00:00:00:01 up type bridge && "
+              "ip address add 10.0.0.1/24 dev switch")
+        self.folder = self.enter_context(tempfile.TemporaryDirectory())
+        flags = ["--busy-poll=off", "--initial-cluster=n1=10.0.0.1:8300"]
+        self.node = Node(RAFTKVD, self.folder, flags=flags, host="10.0.0.1", ports=(8500, 8300))
+        del self.node.environment["RK_LOOPBACK_ONLY"]  # the namespace reaches nothing else
+        self.enter_context(self.node)
+        wait_for("the node", self.node.is_ready)
+        return self
+
+    def put(self, path: str, body: object = None) -> None:
+        same(self.node.request("PUT", "/v1/" + path, body).status, 200, path)
+
+    def offered(self) -> list[str]:
+        return sorted(f"{each['Service']['ID']} on {each['Node']['Node']} at {each['Node']['Address']}"
+                      for each in self.node.json("/v1/health/service/web?passing"))
+
+    def wait_for(self, *offered: str) -> None:
+        wait_for_value("the lookup", self.offered, list(offered))
+
+
+def test_a_successor_replaces_what_it_registers_and_inherits_nothing_else() -> None:
+    with World() as world:
+        dead = Machine(world, 20, "dead").start()
+        for name in "again", "long-ttl":
+            dead.register(name, Check=LONG_TTL)
+        dead.register("unchecked")
+        dead.register("database", Address="192.0.2.1")
+        dead.put("session/create")
+        dead.proxy.kill()
+        successor = Machine(world, 21, "successor").start()
+        successor.register("again", Check={"TTL": "1h"})
+        successor.put("agent/check/pass/service:again")
+        world.wait_for("again on m at 10.0.0.21", "database on m at 10.0.0.21")
+        same(world.node.json("/v1/session/list"), [])
+        successor.register("unchecked")
+        successor.put("agent/service/deregister/again")
+        same(world.offered(), ["database on m at 10.0.0.21", "unchecked on m at 10.0.0.21"])
+
+
+def test_a_running_machine_is_offered_at_its_new_address_and_keeps_its_sessions() -> None:
+    with World() as world:
+        machine = Machine(world, 20, "state").start()
+        machine.register("a", Check=LONG_TTL)
+        machine.put("session/create")
+        machine.run(shell, "ip address flush dev eth0 && ip address add 10.0.0.21/24 dev eth0")
+        world.wait_for("a on m at 10.0.0.21")
+        same(len(world.node.json("/v1/session/list")), 1)
+
+
+def test_machines_that_start_together_do_not_share_a_name() -> None:
+    with World() as world:
+        world.node.pause()
+        machines = {number: Machine(world, number, str(number)).start() for number in range(20, 24)}
+        world.node.resume()
+        for machine in machines.values():
+            wait_for("a decision", lambda machine=machine: "machine" in machine.proxy.log())
+            machine.register("a")
+        same([machine.name() for machine in machines.values()].count("m"), 1)
+        same([each.split()[-1] for each in sorted(world.offered(), key=lambda each: each[-2:])],
+             [f"10.0.0.{number}" for number in machines])
+
+
+def test_a_clone_stays_offered_when_its_drained_original_has_gone() -> None:
+    with World() as world:
+        original = Machine(world, 20, "original").start()
+        original.register("a")
+        clone = Machine(world, 21, "clone").start()
+        clone.register("a")
+        for path in "agent/service/maintenance/a?enable=true&keep", "agent/maintenance?enable=true":
+            original.put(path)
+        same(world.offered(), ["a on 10.0.0.21 at 10.0.0.21"])
+        for machine in original, clone:  # after a restart, the clone does not count as a successor
+            machine.proxy.kill()
+        world.put("agent/check/deregister/_raftkv_proxy?node=m")
+        clone.start()
+        world.wait_for("a on m at 10.0.0.21")
+        clone.put("agent/service/maintenance/a?enable=true")
+        same(world.offered(), [])
+
+
+def test_a_machine_that_loses_its_name_is_offered_under_its_address() -> None:
+    with World() as world:
+        first = Machine(world, 20, "first").start()
+        first.register("a")
+        first.proxy.pause()
+        world.put("agent/check/deregister/_raftkv_proxy?node=m")
+        Machine(world, 21, "second").start().register("a")
+        first.proxy.resume()
+        world.wait_for("a on 10.0.0.20 at 10.0.0.20", "a on m at 10.0.0.21")
+        first.put("agent/service/deregister/a")
+        same(world.offered(), ["a on m at 10.0.0.21"])
+
+
+def test_a_reboot_brings_back_only_what_listens_again() -> None:
+    with World() as world:
+        before = Machine(world, 20, "state").start()
+        for name, port in ("dead", 8080), ("runs", 8081):
+            before.register(name, Port=port)
+        before.proxy.kill()
+        world.put("catalog/deregister", {"Node": "m"})
+        os.utime(f"{world.folder}/state.registrations", (0, 0))  # the time of the last contact
+        after = Machine(world, 21, "state")
+        world.enter_context(after.run(socket.create_server, ("", 8081)))
+        after.start()
+        world.wait_for("runs on m at 10.0.0.21")
+
+
+def test_a_full_disk_brings_no_deregistered_instance_back() -> None:
+    with World() as world:
+        disk = Path(world.folder, "disk")
+        disk.mkdir()
+        mount = f"mount --make-rprivate / && mount -t tmpfs -o size=64k tmpfs {disk}"
+        if LIBC.unshare(CLONE_NEWNS) != 0 or subprocess.run(mount, shell=True).returncode != 0:
+            raise unittest.SkipTest("cannot mount a file system")
+        world.callback(shell, f"umount -l {disk}")
+        machine = Machine(world, 20, "disk/state").start()
+        for name in "stopped", "runs":
+            machine.register(name)
+        wait_for("the comparison", lambda: "digest" in (disk / "state.registrations").read_text())
+        with contextlib.suppress(OSError):
+            (disk / "filler").write_bytes(bytes(1 << 17))
+        machine.put("agent/service/deregister/stopped")
+        wait_for("the file", lambda: "gone" in (disk / "state.registrations").read_text())
+        check("No space left" in machine.proxy.log(), "the disk is not full")
+        machine.proxy.kill()
+        world.put("catalog/deregister", {"Node": "m"})
+        os.utime(disk / "state.registrations", (0, 0))
+        machine.start()
+        world.wait_for("runs on m at 10.0.0.20")
+        same(json.loads((disk / "state.registrations").read_text())["node"], "m")
+
+
+run_cases_together(cases_in(globals()))
