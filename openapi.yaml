@@ -7676,6 +7676,9 @@ paths:
                 PreviousToken:
                   type: string
                   description: The secret of a token that is bound to this name. The name may then be at another address.
+                HostPrefixes:
+                  type: boolean
+                  description: Asks whether the node supports `raftkv cluster invite --host-prefix`.
             example: {"Node": "worker7"}
       responses:
         "200":
@@ -7688,6 +7691,9 @@ paths:
                 properties:
                   Node:
                     type: string
+                  HostPrefixes:
+                    type: boolean
+                    description: True if the request has this field.
         "202":
           description: One step is done.
           content:
