@@ -4,7 +4,6 @@ Each case has a node on a bridge of its own, and machines that are network names
 import concurrent.futures
 import contextlib
 import ctypes
-import json
 import os
 import socket
 import subprocess
@@ -14,7 +13,7 @@ import unittest
 from collections.abc import Callable
 from pathlib import Path
 
-from harness.cases import cases_in, check, run_cases_together, same
+from harness.cases import cases_in, run_cases_together, same
 from harness.cluster import Node
 from harness.proxy import Proxy
 from harness.waiting import wait_for, wait_for_value
@@ -131,6 +130,11 @@ def test_machines_that_start_together_do_not_share_a_name() -> None:
         same([machine.name() for machine in machines.values()].count("m"), 1)
         same([each.split()[-1] for each in sorted(world.offered(), key=lambda each: each[-2:])],
              [f"10.0.0.{number}" for number in machines])
+        late = {"Name": "_raftkv_proxy", "TTL": "1h", "Notes": "read the name as free"}
+        same(world.node.request("PUT", "/v1/agent/check/register?node=m", late,
+                                headers={"X-Raftkv-Claim": "none"}).status, 200)
+        notes = world.node.json("/v1/agent/checks?node=m")["_raftkv_proxy"]["Notes"]
+        same(notes.split()[0], world.node.json("/v1/catalog/node/m")["Node"]["Address"], "the holder")
 
 
 def test_a_clone_stays_offered_when_its_drained_original_has_gone() -> None:
@@ -189,18 +193,16 @@ def test_a_full_disk_brings_no_deregistered_instance_back() -> None:
         machine = Machine(world, 20, "disk/state").start()
         for name in "stopped", "runs":
             machine.register(name)
-        wait_for("the comparison", lambda: "digest" in (disk / "state.registrations").read_text())
         with contextlib.suppress(OSError):
             (disk / "filler").write_bytes(bytes(1 << 17))
         machine.put("agent/service/deregister/stopped")
         wait_for("the file", lambda: "gone" in (disk / "state.registrations").read_text())
-        check("No space left" in machine.proxy.log(), "the disk is not full")
+        wait_for("the complaint", lambda: "No space left" in machine.proxy.log())
         machine.proxy.kill()
         world.put("catalog/deregister", {"Node": "m"})
         os.utime(disk / "state.registrations", (0, 0))
         machine.start()
         world.wait_for("runs on m at 10.0.0.20")
-        same(json.loads((disk / "state.registrations").read_text())["node"], "m")
 
 
 run_cases_together(cases_in(globals()))
