@@ -114,6 +114,20 @@ bool link_sockets_drop_idle(struct link_sockets *sockets, curl_socket_t socket)
     return true;
 }
 
+void link_sockets_end_idle(const struct link_sockets *sockets)
+{
+    for (size_t i = 0; i < sockets->watched_count; i++) {
+        if (sockets->watched[i].is_connection && sockets->watched[i].is_idle) {
+            (void)shutdown((int)i, SHUT_RDWR);
+        }
+    }
+}
+
+void link_sockets_set_timeout(curl_socket_t socket, uint32_t timeout_ms)
+{
+    (void)setsockopt(socket, IPPROTO_TCP, TCP_USER_TIMEOUT, &timeout_ms, sizeof timeout_ms);
+}
+
 /* libcurl's own count includes the bytes in the socket's buffer, which can hold a whole request. */
 uint64_t link_sockets_delivered(curl_socket_t socket, bool *ret_is_sending)
 {

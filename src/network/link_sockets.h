@@ -35,6 +35,12 @@ void link_sockets_unwatch(struct link_sockets *sockets, curl_socket_t socket);
 /* For a socket with an event: if no request uses it, removes it from the set and returns true. */
 bool link_sockets_drop_idle(struct link_sockets *sockets, curl_socket_t socket);
 
+/* Ends all connections that no request uses, so that libcurl opens new ones. */
+void link_sockets_end_idle(const struct link_sockets *sockets);
+
+/* Makes the kernel end the connection if the peer acknowledges neither data nor keepalives for `timeout_ms`. */
+void link_sockets_set_timeout(curl_socket_t socket, uint32_t timeout_ms);
+
 /* Returns how many bytes the connection has delivered in both directions, or 0 if that is unknown.
  * *ret_is_sending says whether the peer has yet to acknowledge some bytes. */
 uint64_t link_sockets_delivered(curl_socket_t socket, bool *ret_is_sending);

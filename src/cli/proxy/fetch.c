@@ -16,7 +16,9 @@ enum {
     IDLE_S_MAX =
         30, /* a node closes an idle connection after 60 s, which must not race with a write */
     LIFETIME_S_MAX = 3600, /* as in connections.h */
-    KEEPALIVE_S = 15,
+    KEEPALIVE_S = 3,
+    UNACKNOWLEDGED_MS = 6000,
+    UPLOAD_BYTES_PER_MS = 128,
 };
 
 static struct proxy_fetch *fetch_of(CURL *easy)
@@ -30,9 +32,13 @@ static struct proxy_fetch *fetch_of(CURL *easy)
 static int on_socket(CURL *easy, curl_socket_t socket, int what, void *context, void *unused)
 {
     struct proxy_fetcher *fetcher = context;
-    const struct proxy_fetch *fetch = fetch_of(easy);
+    struct proxy_fetch *fetch = fetch_of(easy);
 
     (void)unused;
+    if (what != CURL_POLL_REMOVE && fetch != NULL && fetch->socket != socket) {
+        fetch->socket = socket;
+        link_sockets_set_timeout(socket, UNACKNOWLEDGED_MS + fetch->upload_ms);
+    }
     /* The set would take a paused connection for an idle one, and discard its data. */
     if (what == CURL_POLL_REMOVE && fetch != NULL && fetch->is_paused) {
         link_sockets_unwatch(&fetcher->sockets, socket);
@@ -102,6 +108,9 @@ void proxy_fetcher_run(struct proxy_fetcher *fetcher)
         struct proxy_fetch *fetch = fetch_of(done->easy_handle);
         const CURLcode code = done->data.result;
         transfer_stop(fetcher, fetch);
+        if (code != CURLE_OK && fetch->is_sent) { /* the same fault may have hit the idle ones */
+            link_sockets_end_idle(&fetcher->sockets);
+        }
         if (code == CURLE_ABORTED_BY_CALLBACK || fetch->error[0] == '\0') {
             (void)snprintf(fetch->error, sizeof(fetch->error), "the connection broke");
         }
@@ -202,6 +211,8 @@ bool proxy_fetch_start(struct proxy_fetcher *fetcher, struct proxy_fetch *fetch,
 
     proxy_fetch_end(fetcher, fetch);
     fetch->is_sent = false;
+    fetch->socket = CURL_SOCKET_BAD;
+    fetch->upload_ms = request != NULL ? request->http->body.size / UPLOAD_BYTES_PER_MS : 0;
     if (lookup_wait(node, 0, client_no_interrupts, position, &fetch->resolve, fetch->error) !=
         CURLE_OK) {
         return false;
@@ -223,6 +234,7 @@ bool proxy_fetch_start(struct proxy_fetcher *fetcher, struct proxy_fetch *fetch,
     if (request != NULL) {
         method_set(easy, request->http);
     }
+    curl_easy_setopt(easy, CURLOPT_FRESH_CONNECT, (long)fetch->needs_new_connection);
     curl_easy_setopt(easy, CURLOPT_PATH_AS_IS, 1L);
     curl_easy_setopt(easy, CURLOPT_HTTPHEADER, fetch->headers);
     curl_easy_setopt(easy, CURLOPT_RESOLVE, fetch->resolve);
@@ -236,6 +248,15 @@ bool proxy_fetch_start(struct proxy_fetcher *fetcher, struct proxy_fetch *fetch,
     curl_easy_setopt(easy, CURLOPT_WRITEDATA, fetch);
     curl_multi_add_handle(fetcher->multi, easy);
     return true;
+}
+
+bool proxy_fetch_has_progressed(struct proxy_fetch *fetch)
+{
+    const uint64_t earlier_size = fetch->delivered_size;
+    bool is_sending = false;
+
+    fetch->delivered_size = link_sockets_delivered(fetch->socket, &is_sending);
+    return fetch->delivered_size != earlier_size;
 }
 
 void proxy_fetch_resume(struct proxy_fetch *fetch)

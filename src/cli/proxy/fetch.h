@@ -25,6 +25,7 @@ struct proxy_fetch {
     void (*on_progress)(void *context);
     void *context;
     bool uses_ca_directory; /* the system's, besides its bundle; slow */
+    bool needs_new_connection;
 
     struct proxy_answer *answer;
     bool is_sent;     /* the member may have received the request */
@@ -32,8 +33,12 @@ struct proxy_fetch {
     bool is_streamed; /* set by the owner, so that only one part of the body is held at a time */
     char error[CURL_ERROR_SIZE];
 
+    uint32_t upload_ms; /* extra time for the request's body, which a load balancer may hold */
+
     bool is_write;
-    CURL *easy; /* NULL unless it is running */
+    curl_socket_t socket;
+    uint64_t delivered_size; /* at the last proxy_fetch_has_progressed() */
+    CURL *easy;              /* NULL unless it is running */
     struct curl_slist *headers;
     struct curl_slist *resolve;
 };
@@ -47,6 +52,8 @@ void proxy_fetcher_run(struct proxy_fetcher *fetcher);
 bool proxy_fetch_start(struct proxy_fetcher *fetcher, struct proxy_fetch *fetch, const char *node,
                        struct nodes_addresses *position, const char *target,
                        const struct proxy_request *request);
+/* Returns whether the connection has carried any data, in either direction, since the last call. */
+bool proxy_fetch_has_progressed(struct proxy_fetch *fetch);
 void proxy_fetch_resume(struct proxy_fetch *fetch);
 /* Cancels the fetch if it is running, and releases its answer. */
 void proxy_fetch_end(struct proxy_fetcher *fetcher, struct proxy_fetch *fetch);

@@ -313,6 +313,9 @@ static void member_tick(struct proxy_member *member, uint64_t now_ms)
     if (member->probe.easy != NULL) {
         if (now_ms >= member->probed_ms + PROBE_TIMEOUT_MS) {
             proxy_fetch_end(members->fetcher, &member->probe);
+            if (member->probe.is_sent && !member->has_failed) {
+                link_sockets_end_idle(&members->fetcher->sockets);
+            }
             probe_fail(member, "it does not respond");
         } else if (now_ms >= rk_max_u64(member->probed_ms, member->heard_ms) + LATE_MS &&
                    member->health > PROXY_LATE) {

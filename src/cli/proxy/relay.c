@@ -9,6 +9,7 @@
 #include "base/net/http_status.h"
 #include "cli/proxy/registrations.h"
 #include "cli/proxy/relay_internal.h"
+#include "cli/proxy/silence.h"
 
 enum {
     PATIENCE_MS = 2400,       /* without a usable member; as long as a node waits for a leader */
@@ -17,7 +18,6 @@ enum {
     STREAM_SILENCE_MS = 1000, /* the same for a stream that could resume at a ready member */
     STALE_ANSWER_MS = 500,    /* for a member without a leader, before the cache answers instead */
     SETTLED_MS = 1000,        /* a blocking query that has lasted this long was accepted */
-    DEADLINE_MARGIN_MS = 500, /* a new leader's clock can be behind */
     SAVE_MS = 2000,
     TOKEN_NOTE_MS = 60000,
     TICK_MS = 50,
@@ -304,7 +304,7 @@ void relay_advance(struct relay *relay, uint64_t now_ms)
         (now_ms < relay->served_ms + PATIENCE_MS &&
          (relay->refusal == NULL || relay->refusal->status == HTTP_STATUS_INTERNAL_SERVER_ERROR));
 
-    if (is_undecided(relay) ? now_ms >= relay->deadline_ms + DEADLINE_MARGIN_MS
+    if (is_undecided(relay) ? now_ms >= relay->deadline_ms + PROXY_DEADLINE_MARGIN_MS
                             : relay->may_be_applied && !request->is_repeatable) {
         give_up(relay);
         return;
@@ -477,6 +477,14 @@ static void failures_forget(struct relay *relay, uint64_t now_ms)
     }
 }
 
+static void attempt_end(struct relay *relay)
+{
+    attempt_cancel(relay);
+    if (relay->is_answered) {
+        finish(relay);
+    }
+}
+
 static void relay_tick(struct relay *relay, uint64_t now_ms)
 {
     save_await(relay, now_ms);
@@ -486,13 +494,13 @@ static void relay_tick(struct relay *relay, uint64_t now_ms)
     if (relay->exchange == NULL && relay->fetch.is_paused) {
         relay_drop(relay); /* the answer is too large */
     }
+    if (relay->member != NULL && proxy_silence_watch(relay, now_ms)) {
+        attempt_end(relay);
+    }
     if (relay->member != NULL && should_leave(relay, now_ms)) {
         proxy_member_suspect(relay->member, "it does not respond");
         relay->is_delayed = true;
-        attempt_cancel(relay);
-        if (relay->is_answered) {
-            finish(relay);
-        }
+        attempt_end(relay);
     }
     if (relay->is_answered || relay->member == NULL) {
         return;

@@ -1,8 +1,10 @@
-/* relay_internal.h -- one request on its way through the proxy, for relay.c, writes.c and errand.c. Thread: the main one. */
+/* relay_internal.h -- one request on its way through the proxy, for the files that handle it. Thread: the main one. */
 #ifndef RK_CLI_PROXY_RELAY_INTERNAL_H
 #define RK_CLI_PROXY_RELAY_INTERNAL_H
 
 #include "cli/proxy/relay.h"
+
+enum { PROXY_DEADLINE_MARGIN_MS = 500 }; /* a new leader's clock can be behind */
 
 struct relay {
     struct http_stream stream; /* first, so that its functions can find the relay */
@@ -22,6 +24,7 @@ struct relay {
     uint64_t failed_members;
     uint64_t next_round_ms;       /* 0 unless all members have failed */
     struct proxy_answer *refusal; /* the last error that a member sent, or NULL */
+    uint32_t silences_count;      /* attempts that were ended for lack of a response */
     bool may_be_applied;
     bool is_degraded; /* the lookup now accepts a member's stale answer */
 
@@ -30,7 +33,10 @@ struct relay {
     bool is_ordered;   /* it is in proxy->writes */
     bool is_delayed;   /* by a fault */
     bool is_held;      /* behind another one */
-    bool is_abandoned; /* its client has left */
+    bool is_abandoned; /* its client has closed at least its sending side */
+    bool is_closed;    /* and can no longer read the response */
+    bool is_overtaken; /* it was closed on arrival, and a later write may have been read first */
+    bool is_examined;  /* is_overtaken is known */
     bool is_key_refused;
     uint64_t deadline_ms; /* of request.own_key, in monotonic time */
 
