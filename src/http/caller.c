@@ -1,9 +1,14 @@
 #include "http/caller.h"
 
 #include <errno.h>
+#include <linux/inet_diag.h>
+#include <linux/netlink.h>
+#include <linux/sock_diag.h>
+#include <linux/tcp.h>
 #include <netinet/in.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 void http_caller_of(int socket, uint8_t ret[HTTP_PEER_SIZE])
 {
@@ -36,6 +41,61 @@ bool http_caller_is_among(int socket, const struct rk_networks *networks)
     }
     http_caller_of(socket, address);
     return rk_networks_have(networks, address);
+}
+
+uint32_t http_caller_silence_ms(int socket)
+{
+    struct tcp_info info = {.tcpi_last_data_recv = UINT32_MAX};
+    socklen_t size = sizeof info;
+
+    (void)getsockopt(socket, IPPROTO_TCP, TCP_INFO, &info, &size);
+    return info.tcpi_last_data_recv;
+}
+
+/* Converts an address to the form of struct inet_diag_sockid, and returns its port. */
+static uint16_t endpoint_split(const struct sockaddr_in6 *address, uint32_t ret[4])
+{
+    struct sockaddr_in v4;
+
+    memcpy(&v4, address, sizeof(v4));
+    memcpy(ret, &address->sin6_addr, sizeof(address->sin6_addr));
+    ret[0] = v4.sin_family == AF_INET ? v4.sin_addr.s_addr : ret[0];
+    return v4.sin_port;
+}
+
+bool http_caller_has_socket(int connection)
+{
+    struct sockaddr_in6 client = {.sin6_family = AF_UNSPEC};
+    struct sockaddr_in6 server = {.sin6_family = AF_UNSPEC};
+    struct {
+        struct nlmsghdr head;
+        struct inet_diag_req_v2 body;
+    } request = {
+        {.nlmsg_len = sizeof request,
+         .nlmsg_type = SOCK_DIAG_BY_FAMILY,
+         .nlmsg_flags = NLM_F_REQUEST},
+        {.sdiag_protocol = IPPROTO_TCP,
+         .id.idiag_cookie = {INET_DIAG_NOCOOKIE, INET_DIAG_NOCOOKIE}},
+    };
+    struct {
+        struct nlmsghdr head;
+        struct inet_diag_msg body;
+    } reply = {.head.nlmsg_type = NLMSG_ERROR};
+    const int kernel = socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC, NETLINK_SOCK_DIAG);
+
+    if (kernel < 0) {
+        return false;
+    }
+    (void)getpeername(connection, (struct sockaddr *)&client, &(socklen_t){sizeof client});
+    (void)getsockname(connection, (struct sockaddr *)&server, &(socklen_t){sizeof server});
+    request.body.sdiag_family = (uint8_t)client.sin6_family;
+    request.body.id.idiag_sport = endpoint_split(&client, request.body.id.idiag_src);
+    request.body.id.idiag_dport = endpoint_split(&server, request.body.id.idiag_dst);
+    const bool is_found = send(kernel, &request, sizeof request, 0) > 0 &&
+                          recv(kernel, &reply, sizeof reply, MSG_DONTWAIT) > 0 &&
+                          reply.head.nlmsg_type == SOCK_DIAG_BY_FAMILY;
+    (void)close(kernel);
+    return is_found && reply.body.idiag_inode != 0;
 }
 
 enum http_proxy_verdict http_caller_take_header(int socket, struct http_proxy_header *ret)

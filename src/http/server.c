@@ -1,6 +1,7 @@
 #include "http/server.h"
 
 #include <microhttpd.h>
+#include <poll.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -526,6 +527,7 @@ enum rk_status http_server_add(struct http_server *server, int socket)
         server->counts.refused++;
         return RK_BUSY;
     }
+    server->has_added = true;
     http_greeting_begin(server, socket);
     return RK_OK;
 }
@@ -544,6 +546,15 @@ uint64_t http_server_deadline_ms(struct http_server *server, uint64_t now_ms)
     }
     return rk_min_u64(rk_min_u64(reaper_ms, server->hold_due_ms),
                       http_handshake_queue_deadline_ms(server));
+}
+
+bool http_server_is_quiet(struct http_server *server)
+{
+    struct pollfd input = {.fd = http_server_fd(server), .events = POLLIN};
+    const bool has_added = server->has_added;
+
+    server->has_added = false;
+    return !has_added && !http_shards_are_awake(server->shards) && poll(&input, 1, 0) == 0;
 }
 
 uint64_t http_server_queued_since_ms(const struct http_server *server)
@@ -595,7 +606,7 @@ void http_server_run(struct http_server *server, uint64_t now_ms)
 {
     server->now_ms = now_ms > server->now_ms ? now_ms : server->now_ms;
     (void)http_completions_run(server);
-    http_suspend_hear_hangups(server);
+    (void)http_suspend_hear_hangups(server);
     http_handshake_queue_run(server);
     reap(server);
     http_suspend_wake_overdue(server);

@@ -122,6 +122,8 @@ RK_MUST_USE enum rk_status http_server_add(struct http_server *server, int socke
 int http_server_fd(const struct http_server *server);
 uint64_t http_server_deadline_ms(struct http_server *server, uint64_t now_ms);
 void http_server_run(struct http_server *server, uint64_t now_ms);
+/* Whether all input has been read, and no connection was added since the last call. */
+bool http_server_is_quiet(struct http_server *server);
 /* Returns since when a handshake or a response has been queued for a later run, or UINT64_MAX if none is. */
 uint64_t http_server_queued_since_ms(const struct http_server *server);
 
@@ -129,6 +131,7 @@ uint64_t http_server_queued_since_ms(const struct http_server *server);
 void **http_exchange_user(struct http_exchange *exchange);
 const struct http_request *http_exchange_request(const struct http_exchange *exchange);
 struct http_server *http_exchange_server(const struct http_exchange *exchange);
+int http_exchange_socket(const struct http_exchange *exchange); /* only for caller.h */
 
 /* Frees the request body, which is empty from then on. The charge for its copies remains. */
 void http_exchange_drop_body(struct http_exchange *exchange);
@@ -161,6 +164,8 @@ void http_exchange_pause(struct http_exchange *exchange);
 /* Calls on_hangup once if the client disconnects before this suspended or paused exchange is completed.
  * This marks the wait as long: from now on, other completions may overtake those of this exchange. */
 void http_exchange_watch_hangup(struct http_exchange *exchange);
+/* Calls on_hangup for all hangups up to now. http_server_run() can deliver a request before an earlier hangup. */
+void http_server_report_hangups(struct http_server *server);
 
 /* Returns a static reason if the current TLS settings would reject the request, or NULL. */
 const char *http_exchange_refusal(struct http_exchange *exchange);

@@ -33,6 +33,7 @@ struct http_server {
     uint64_t now_ms;
     uint64_t hold_due_ms; /* next check of held exchanges; UINT64_MAX if there are none */
     struct http_connection *starting; /* the list of connections with is_starting */
+    bool has_added;                   /* see http_server_is_quiet() */
     bool is_draining;
     bool is_closed;
     struct http_server_counts counts;
@@ -120,7 +121,7 @@ bool http_suspend_defer(struct http_exchange *exchange);
 /* Calls on_complete, and returns the size of the body that is to be sent as a result. */
 size_t http_suspend_complete(struct http_server *server, const struct http_completion *one);
 void http_suspend_unwatch(struct http_connection *connection); /* call when its socket closes */
-void http_suspend_hear_hangups(struct http_server *server);
+bool http_suspend_hear_hangups(struct http_server *server);    /* true: more may be pending */
 /* Called when libmicrohttpd polls a held exchange. Suspends it if it has been held too long. */
 void http_suspend_look_at_held(struct http_exchange *exchange);
 /* Detaches a held exchange from its closed socket. The exchange lives until it is completed. */

@@ -171,7 +171,7 @@ static void hangup_report(struct http_connection *connection)
     }
 }
 
-void http_suspend_hear_hangups(struct http_server *server)
+bool http_suspend_hear_hangups(struct http_server *server)
 {
     void *tags[HANGUPS_PER_RUN_MAX];
     /* On the peer port, each event may start a handshake. The client port queues them. */
@@ -191,6 +191,21 @@ void http_suspend_hear_hangups(struct http_server *server)
             http_linger_go_on(connection);
         }
     }
+    return count == max;
+}
+
+void http_server_report_hangups(struct http_server *server)
+{
+    uint32_t rounds_count = server->hangups.count / HANGUPS_PER_RUN_MAX;
+
+    while (http_suspend_hear_hangups(server) && rounds_count > 0) {
+        rounds_count--;
+    }
+}
+
+int http_exchange_socket(const struct http_exchange *exchange)
+{
+    return exchange->connection->watch.socket;
 }
 
 /* ---- to complete ---- */

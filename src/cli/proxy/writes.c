@@ -1,9 +1,14 @@
 #include "cli/proxy/writes.h"
 
+#include "base/clock.h"
 #include "cli/proxy/relay_internal.h"
+#include "http/caller.h"
 
 enum {
-    HALF_CLOSE_MS = 250, /* some clients close their side at once, and still expect a response */
+    CLOSED_WAIT_MS =
+        250, /* some clients close at once, and still expect their write to be applied */
+    KERNEL_TICKS_MS = 20, /* the error of a socket's times */
+    BUFFERED_SIZE_MAX = 16384,
     PRESENCE_WAIT_MS = 4000,
 };
 
@@ -18,40 +23,109 @@ static bool awaits_presence(const struct relay *relay, uint64_t now_ms)
                 : relay->request.takes_node && now_ms >= proxy->present_until_ms);
 }
 
-static void write_advance(struct relay *relay, bool is_behind, uint64_t now_ms)
+enum proxy_write_step proxy_write_decide(const struct relay *relay, struct proxy_write_holds holds,
+                                         uint64_t now_ms)
+{
+    const bool is_late = relay->is_overtaken || now_ms >= relay->began_ms + CLOSED_WAIT_MS;
+    const bool is_behind =
+        relay->request.is_ttl_update ? holds.holds_ttl_updates : holds.holds_writes;
+
+    if (relay->member != NULL) {
+        return PROXY_WRITE_WAIT;
+    }
+    if (relay->may_be_applied) {
+        return PROXY_WRITE_SEND;
+    }
+    if (relay->is_abandoned && (relay->is_delayed || (relay->is_closed && is_late))) {
+        return PROXY_WRITE_DROP;
+    }
+    return is_behind || awaits_presence(relay, now_ms) ? PROXY_WRITE_HOLD : PROXY_WRITE_SEND;
+}
+
+void proxy_write_holds_add(struct proxy_write_holds *holds, const struct relay *relay,
+                           uint64_t now_ms)
+{
+    /* By then, the write is either in the leader's log or will be refused. */
+    const bool is_expired = relay->member != NULL && relay->request.own_key[0] != '\0' &&
+                            now_ms >= relay->deadline_ms + PROXY_DEADLINE_MARGIN_MS;
+
+    if (!relay->is_answered && !is_expired &&
+        (relay->is_delayed || relay->is_abandoned || relay->exchange == NULL)) {
+        holds->holds_writes = true;
+        holds->holds_ttl_updates |= relay->request.takes_node;
+    }
+}
+
+/* The end of a large body arrives only while the proxy reads it, so its time says nothing. */
+static bool may_be_overtaken(const struct relay *relay, uint64_t overtaker_ms)
+{
+    const uint64_t now_ms = rk_monotonic_ms(); /* first, in case the proxy stalls here */
+    const uint64_t age_ms = http_caller_silence_ms(http_exchange_socket(relay->exchange));
+
+    return overtaker_ms != 0 && (relay->request.http->body.size > BUFFERED_SIZE_MAX ||
+                                 overtaker_ms + age_ms + KERNEL_TICKS_MS >= now_ms);
+}
+
+static void close_notice(struct relay *relay)
+{
+    if (relay->is_abandoned && !relay->is_closed && relay->member == NULL) {
+        relay->is_closed = !http_caller_has_socket(http_exchange_socket(relay->exchange));
+    }
+}
+
+/* A hangup must be known before a write that followed it is sent. Once a whole turn of the loop has found no input, all that
+ * is read later has also arrived later. */
+static void arrivals_examine(struct proxy *proxy)
+{
+    uint64_t *overtaker_ms = &proxy->fetcher.overtaker_ms;
+    struct http_server *server = NULL;
+    bool has_arrivals = false;
+
+    for (struct relay *at = TAILQ_FIRST(&proxy->writes); at != NULL; at = TAILQ_NEXT(at, order)) {
+        server = at->exchange != NULL ? http_exchange_server(at->exchange) : server;
+        if (at->is_examined || at->exchange == NULL) {
+            continue;
+        }
+        if (!has_arrivals) {
+            http_server_report_hangups(server);
+        }
+        has_arrivals = at->is_examined = true;
+        close_notice(at);
+        at->is_overtaken = at->is_closed && may_be_overtaken(at, *overtaker_ms);
+        *overtaker_ms = at->is_closed ? *overtaker_ms : at->began_ms;
+    }
+    if (server != NULL && *overtaker_ms != 0 && http_server_is_quiet(server) && !has_arrivals) {
+        *overtaker_ms = 0;
+    }
+}
+
+static void write_advance(struct relay *relay, struct proxy_write_holds holds, uint64_t now_ms)
 {
     const bool is_ready = relay->proxy->members.current->health == PROXY_READY;
 
-    relay->is_delayed |= !is_ready;
-    if (relay->member != NULL) {
-        return;
-    }
-    if (relay->is_abandoned && !relay->may_be_applied &&
-        (relay->is_delayed || now_ms >= relay->began_ms + HALF_CLOSE_MS)) {
+    close_notice(relay);
+    const enum proxy_write_step step = proxy_write_decide(relay, holds, now_ms);
+    relay->is_delayed |= !is_ready; /* only now, because the last probe may be out of date */
+    relay->is_held = step == PROXY_WRITE_HOLD;
+    if (step == PROXY_WRITE_DROP) {
         relay_drop(relay);
-        return;
-    }
-    relay->is_held = !relay->may_be_applied && (is_behind || awaits_presence(relay, now_ms));
-    if (relay->is_held && is_ready) {
+    } else if (relay->is_held && is_ready) {
         relay->served_ms = now_ms;
-    } else {
+    } else if (step != PROXY_WRITE_WAIT) {
         relay_advance(relay, now_ms);
     }
 }
 
 void proxy_writes_advance(struct proxy *proxy, uint64_t now_ms)
 {
-    bool holds_writes = false;
-    bool holds_ttl_updates = false; /* a check must not expire because of a key */
+    struct proxy_write_holds holds = {.holds_writes = false};
 
+    arrivals_examine(proxy);
     for (struct relay *at = TAILQ_FIRST(&proxy->writes); at != NULL; at = TAILQ_NEXT(at, order)) {
         if (!at->is_answered) {
-            write_advance(at, at->request.is_ttl_update ? holds_ttl_updates : holds_writes, now_ms);
+            write_advance(at, holds, now_ms);
         }
-        if (!at->is_answered && (at->is_delayed || at->is_abandoned || at->exchange == NULL)) {
-            holds_writes = true;
-            holds_ttl_updates |= at->request.takes_node;
-        }
+        proxy_write_holds_add(&holds, at, now_ms);
     }
 }
 
