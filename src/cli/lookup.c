@@ -145,9 +145,10 @@ static void addresses_order(const char *text, struct nodes_addresses *position,
     position->count = ipv4_count > list.ipv6_count ? ipv4_count : list.ipv6_count;
 }
 
-CURLcode lookup_wait(const char *url, uint64_t deadline_ms,
-                     const int interrupts[CLIENT_INTERRUPTS_MAX], struct nodes_addresses *position,
-                     struct curl_slist **ret, char error[CURL_ERROR_SIZE])
+static CURLcode lookup(const char *url, uint32_t age_max_ms, uint64_t deadline_ms,
+                       const int interrupts[CLIENT_INTERRUPTS_MAX],
+                       struct nodes_addresses *position, struct curl_slist **ret,
+                       char error[CURL_ERROR_SIZE])
 {
     struct endpoint endpoint;
     struct nodes_addresses unused = {.count = 0};
@@ -158,7 +159,7 @@ CURLcode lookup_wait(const char *url, uint64_t deadline_ms,
     if (!prepare(url, &endpoint)) {
         return CURLE_OK;
     }
-    const struct name_entry *entry = current_entry(endpoint.host, REFRESH_MS);
+    const struct name_entry *entry = current_entry(endpoint.host, age_max_ms);
     for (int wait_ms = remaining_wait_ms(entry, deadline_ms); wait_ms > 0;
          wait_ms = remaining_wait_ms(entry, deadline_ms)) {
         if (!await_result(interrupts, wait_ms)) {
@@ -178,4 +179,17 @@ CURLcode lookup_wait(const char *url, uint64_t deadline_ms,
     (void)snprintf(rule, sizeof rule, "%s:%s:%s", endpoint.host, endpoint.port, addresses);
     *ret = curl_slist_append(NULL, rule);
     return CURLE_OK;
+}
+
+CURLcode lookup_wait(const char *url, uint64_t deadline_ms,
+                     const int interrupts[CLIENT_INTERRUPTS_MAX], struct nodes_addresses *position,
+                     struct curl_slist **ret, char error[CURL_ERROR_SIZE])
+{
+    return lookup(url, REFRESH_MS, deadline_ms, interrupts, position, ret, error);
+}
+
+CURLcode lookup_known(const char *url, struct nodes_addresses *position, struct curl_slist **ret,
+                      char error[CURL_ERROR_SIZE])
+{
+    return lookup(url, UINT32_MAX, 0, NULL, position, ret, error);
 }

@@ -24,4 +24,8 @@ CURLcode lookup_wait(const char *url, uint64_t deadline_ms,
                      const int interrupts[CLIENT_INTERRUPTS_MAX], struct nodes_addresses *position,
                      struct curl_slist **ret, char error[CURL_ERROR_SIZE]);
 
+/* Like lookup_wait(), but does not wait, and leaves it to lookup_start() to refresh the addresses. */
+CURLcode lookup_known(const char *url, struct nodes_addresses *position, struct curl_slist **ret,
+                      char error[CURL_ERROR_SIZE]);
+
 #endif

@@ -213,8 +213,7 @@ bool proxy_fetch_start(struct proxy_fetcher *fetcher, struct proxy_fetch *fetch,
     fetch->is_sent = false;
     fetch->socket = CURL_SOCKET_BAD;
     fetch->upload_ms = request != NULL ? request->http->body.size / UPLOAD_BYTES_PER_MS : 0;
-    if (lookup_wait(node, 0, client_no_interrupts, position, &fetch->resolve, fetch->error) !=
-        CURLE_OK) {
+    if (lookup_known(node, position, &fetch->resolve, fetch->error) != CURLE_OK) {
         return false;
     }
     CURL *easy = fetch->easy = curl_easy_init();

@@ -18,6 +18,8 @@ enum {
     PROBE_SPARE_MS = 5000,
     PROBE_TIMEOUT_MS = 3000,
     FIRST_LOOKUP_MS = 1000,
+    LOOKUP_IDLE_MS = 15000,
+    RESTART_MS = 60000, /* a member that is away for less may be about to get a new address */
 };
 
 static void on_probe_done(void *context, CURLcode code);
@@ -306,6 +308,20 @@ static uint64_t probe_interval_ms(const struct proxy_member *member)
     return member == current || is_expected_back ? PROBE_IDLE_MS : PROBE_SPARE_MS;
 }
 
+/* A name that does not resolve costs two queries for each search domain. In Kubernetes, that is true of all members' names
+ * outside their namespace. */
+static void name_refresh(struct proxy_member *member, uint64_t now_ms)
+{
+    const bool is_restarting =
+        member->has_failed && member->heard_ms != 0 && now_ms < member->heard_ms + RESTART_MS;
+
+    if (is_restarting || member->members->current->health != PROXY_READY ||
+        now_ms >= member->resolved_ms + LOOKUP_IDLE_MS) {
+        member->resolved_ms = now_ms;
+        lookup_start(member->url);
+    }
+}
+
 static void member_tick(struct proxy_member *member, uint64_t now_ms)
 {
     struct proxy_members *members = member->members;
@@ -326,6 +342,7 @@ static void member_tick(struct proxy_member *member, uint64_t now_ms)
         *member = (struct proxy_member){.health = PROXY_DOWN};
     } else if (member->probed_ms == 0 || now_ms >= member->probed_ms + probe_interval_ms(member)) {
         member->probed_ms = now_ms;
+        name_refresh(member, now_ms);
         if (!proxy_fetch_start(members->fetcher, &member->probe, member->url, &member->position,
                                "/v1/status/node", NULL)) {
             probe_fail(member, member->probe.error);

@@ -36,6 +36,7 @@ struct proxy_member {
     uint64_t time_offset_ms; /* from the monotonic time to that, modulo 2^64 */
     uint32_t requests_count;
     uint64_t heard_ms;
+    uint64_t resolved_ms;
     uint64_t probed_ms; /* 0 asks for a probe now */
     struct proxy_fetch probe;
 };
