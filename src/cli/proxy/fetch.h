@@ -15,8 +15,6 @@ struct proxy_fetcher {
     /* Call proxy_fetcher_run() when sockets.epoll_fd is readable, and at the deadline. */
     struct link_sockets sockets;
     uint64_t deadline_ms;
-    uint64_t
-        overtaker_ms; /* for writes.c: when a write was read that may be ahead of unread ones, or 0 */
 };
 
 /* One request to one member. Zero-initialize it, and set the first three fields. */

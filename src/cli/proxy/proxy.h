@@ -15,6 +15,7 @@ struct proxy {
     struct proxy_lookups lookups;
     LIST_HEAD(, relay) relays;
     TAILQ_HEAD(, relay) writes; /* the ordinary ones, oldest first */
+    uint64_t overtaker_ms;      /* when a write was read that may be ahead of unread ones, or 0 */
     uint64_t tick_ms;           /* when proxy_relays_tick() is due */
     uint32_t waits_count;       /* blocking queries and streams */
     uint32_t waits_max;

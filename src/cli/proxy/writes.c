@@ -5,8 +5,8 @@
 #include "http/caller.h"
 
 enum {
-    CLOSED_WAIT_MS =
-        250, /* some clients close at once, and still expect their write to be applied */
+    /* Some clients close at once, and still expect their write to be applied. */
+    CLOSED_WAIT_MS = 250,
     KERNEL_TICKS_MS = 20, /* the error of a socket's times */
     BUFFERED_SIZE_MAX = 16384,
     PRESENCE_WAIT_MS = 4000,
@@ -77,7 +77,7 @@ static void close_notice(struct relay *relay)
  * is read later has also arrived later. */
 static void arrivals_examine(struct proxy *proxy)
 {
-    uint64_t *overtaker_ms = &proxy->fetcher.overtaker_ms;
+    uint64_t *overtaker_ms = &proxy->overtaker_ms;
     struct http_server *server = NULL;
     bool has_arrivals = false;
 
