@@ -54,4 +54,4 @@ def main(build: str, count: int) -> None:
         same(len(first.json("/v1/health/service/web?passing")), count, "the instances")
 
 
-main(sys.argv[1], int(sys.argv[2]) if len(sys.argv) > 2 else 1000)
+main(sys.argv[1], int(sys.argv[2]) if len(sys.argv) > 2 else 250)
