@@ -12,7 +12,7 @@
 #include "base/time_units.h"
 #include "registry/check.h"
 
-enum { SHORT_TTL_MS = 60000, MARKS_SIZE_MAX = RK_COMMAND_SIZE_MAX / 4 };
+enum { MARK_TTL_MS = 60000, MARKS_SIZE_MAX = RK_COMMAND_SIZE_MAX / 4 };
 
 /* Returns the address of an implicit host that is not a member, and otherwise nothing. */
 static struct rk_bytes address_of(const struct registry_root *root, struct rk_bytes name)
@@ -71,7 +71,7 @@ uint64_t agent_proxy_digest(const struct registry_root *root, const struct regis
 
 /* --- taking over a name --- */
 
-/* A successor makes the host check pass again, so an instance needs a mark unless a check of its own will soon fail. */
+/* A successor makes the host check pass again and moves the host, so even an instance with passing checks needs a mark. */
 static bool needs_mark(const struct registry_root *root, const struct registry_item *instance)
 {
     const struct rk_bytes address = registry_text(&instance->record, REGISTRY_SERVICE_ADDRESS);
@@ -79,11 +79,8 @@ static bool needs_mark(const struct registry_root *root, const struct registry_i
     uint32_t count = 0;
 
     registry_walk_checks(&walk, root, instance->node, instance->id);
-    for (struct registry_item check; registry_walk_next(&walk, &check); count++) {
-        const uint64_t ttl_ms = registry_number(&check.record, REGISTRY_CHECK_TTL) / NS_PER_MS;
-        if (registry_check_connects(&check.record) || (ttl_ms > 0 && ttl_ms <= SHORT_TTL_MS)) {
-            return false;
-        }
+    for (struct registry_item check; registry_walk_next(&walk, &check);) {
+        count++;
     }
     return count < REGISTRY_CHECKS_MAX &&
            (address.size == 0 || rk_bytes_equal(address, address_of(root, instance->node)));
@@ -113,7 +110,7 @@ static void mark_add(struct registration *registration, struct rk_bytes instance
         registry_put_text(&writer, REGISTRY_CHECK_OUTPUT,
                           REGISTRY_BYTES(REGISTRY_TTL_EXPIRED_TEXT)) &&
         registry_put_text(&writer, REGISTRY_CHECK_SERVICE_ID, instance) &&
-        registry_put_number(&writer, REGISTRY_CHECK_TTL, (uint64_t)SHORT_TTL_MS * NS_PER_MS)) {
+        registry_put_number(&writer, REGISTRY_CHECK_TTL, (uint64_t)MARK_TTL_MS * NS_PER_MS)) {
         registry_check_put(&registration->checks, rk_buf_bytes(&id), rk_buf_bytes(&record));
     }
     rk_buf_done(&record);
@@ -137,7 +134,7 @@ enum api_action agent_proxy_claim(struct api_call *call, struct registration *re
         machine_has_proxy(call->root, name) || !propose_is_authorized(call, &command)) {
         return registration_propose(call, registration, &options);
     }
-    /* The token may write the node, and so remove any instance on it. But it may lack the rules of their services. */
+    /* A token that may register this check may write the node, and so remove any instance on it. But it may lack the rules of their services. */
     registry_walk_all(&walk, root, REGISTRY_SERVICE, name);
     for (struct registry_item instance;
          registration->checks.size < MARKS_SIZE_MAX && registry_walk_next(&walk, &instance);) {

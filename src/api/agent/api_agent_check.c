@@ -85,9 +85,11 @@ static enum api_action check_register_begin(struct api_call *call, const struct 
     agent_machine_take(call, node, &registration, REGISTRY_CHECK, &body);
     if (agent_check_take(&registration, &body, &with)) {
         options.keeps_status = !agent_proxy_move(call, node, &registration);
-        action = http_request_header(call->request, PROXY_CLAIM_HEADER) != NULL
-                     ? agent_proxy_claim(call, &registration)
-                     : registration_propose(call, &registration, &options);
+        const bool is_claim =
+            http_request_header(call->request, PROXY_CLAIM_HEADER) != NULL &&
+            rk_bytes_equal_text(rk_buf_bytes(&registration.check_id), PROXY_CHECK);
+        action = is_claim ? agent_proxy_claim(call, &registration)
+                          : registration_propose(call, &registration, &options);
     }
     registration_done(&registration);
     return action;

@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "api/caller.h"
 #include "api/warning.h"
 #include "base/equal.h"
 #include "base/net/local_proxy.h"
@@ -128,8 +129,12 @@ bool machine_is_allowed_by_address(const struct api_call *call, const struct hos
 
     unless_denied.allows_by_default = true;
     (void)snprintf(text, sizeof(text), "%.*s", (int)address.size, (const char *)address.data);
+    /* A token can give its own node any address, so the request must also come from there. */
     if (rk_bytes_equal(item.node, address)) {
-        return registry_number(&item.record, REGISTRY_NODE_IS_HOST) != 0 &&
+        char caller[RK_IP_TEXT_SIZE];
+        caller_text(call, caller);
+        return strcmp(caller, text) == 0 &&
+               registry_number(&item.record, REGISTRY_NODE_IS_HOST) != 0 &&
                name_at(call->root, text, name) &&
                acl_allows(rights, ACL_NODE, rk_bytes_of(name), ACL_WRITE) &&
                !acl_allows(rights, ACL_NODE, address, ACL_WRITE) &&

@@ -68,6 +68,22 @@ static void checks_make_due(struct proxy_store *store, const struct proxy_entry 
     }
 }
 
+/* The token may lack the rights to drain the host of the address, so a drained machine sends nothing there. */
+static void instances_move_to_address(struct proxy_store *store, uint64_t now_ms)
+{
+    if (proxy_entry_is_live(proxy_store_maintenance_of(store, ""), now_ms)) {
+        return;
+    }
+    for (uint32_t i = 0; i < store->count; i++) {
+        struct proxy_entry *entry = store->at[i];
+        if (entry->kind == PROXY_KIND_INSTANCE && entry->host != PROXY_AT_ADDRESS &&
+            !proxy_entry_is_removal(entry)) {
+            entry->host = PROXY_AT_ADDRESS;
+            state_put(store, entry, PROXY_DUE);
+        }
+    }
+}
+
 /* --- tokens --- */
 
 static bool borrows_token(const struct proxy_store *store, const struct proxy_entry *entry)
@@ -222,6 +238,9 @@ bool proxy_reconcile_record(struct proxy_store *store, struct proxy_entry *entry
     }
     const bool is_stored = proxy_store_put(store, entry);
     proxy_reconcile_tokens_prune(store);
+    if (store->is_by_address && is_removal) { /* it may have ended the machine's maintenance */
+        instances_move_to_address(store, now_ms);
+    }
     return is_stored || is_removal;
 }
 
@@ -291,21 +310,11 @@ void proxy_reconcile_moved(struct proxy_store *store)
     }
 }
 
-/* The token may lack the rights to drain the host of the address, so a drained machine registers nothing there. */
 void proxy_reconcile_name_lost(struct proxy_store *store, uint64_t now_ms)
 {
-    const bool is_drained = proxy_entry_is_live(proxy_store_maintenance_of(store, ""), now_ms);
-
     store->is_by_address = store->is_round_outdated = true;
     store->sending = NULL;
-    for (uint32_t i = 0; i < store->count; i++) {
-        struct proxy_entry *entry = store->at[i];
-        if (entry->kind == PROXY_KIND_INSTANCE && entry->host != PROXY_AT_ADDRESS &&
-            !proxy_entry_is_removal(entry) && !is_drained) {
-            entry->host = PROXY_AT_ADDRESS;
-            state_put(store, entry, PROXY_DUE);
-        }
-    }
+    instances_move_to_address(store, now_ms);
 }
 
 static void maintenance_end(struct proxy_store *store, const char *instance, uint64_t now_ms)
@@ -340,7 +349,8 @@ void proxy_reconcile_name_gained(struct proxy_store *store, bool is_successor, u
                               ? PROXY_AT_NAME
                               : PROXY_AT_BOTH;
             state_put(store, entry,
-                      entry->kind == PROXY_KIND_MAINTENANCE ? PROXY_REMOVAL_DUE : PROXY_REMOVED);
+                      entry->kind == PROXY_KIND_MAINTENANCE ? PROXY_REMOVAL_DUE
+                                                            : PROXY_REMOVAL_UNCERTAIN);
         }
     }
 }

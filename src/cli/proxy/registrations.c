@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "base/heap.h"
 #include "base/net/http_status.h"
+#include "base/net/origin.h"
 #include "base/text/parse.h"
 #include "cli/proxy/reconcile.h"
 #include "cli/proxy/store_json.h"
@@ -14,11 +15,19 @@
 
 enum { ID_SIZE_MAX = 1024, BOOT_SIZE = 128 };
 
+/* A name is not resolved, because that could block. */
 bool proxy_has_address(const char *address)
 {
     uint8_t ip[RK_IP_SIZE];
+    struct utsname host;
 
-    return rk_ip_parse(address, strlen(address), ip) && port_wait_is_here(address);
+    if (rk_ip_parse(address, strlen(address), ip)) {
+        return port_wait_is_here(address);
+    }
+    const struct rk_bytes label = {(const uint8_t *)address, (uint32_t)strcspn(address, ".")};
+    (void)uname(&host); /* fails only for a bad pointer */
+    host.nodename[strcspn(host.nodename, ".")] = '\0';
+    return rk_host_is_loopback(label) || rk_host_equal(label, rk_bytes_of(host.nodename));
 }
 
 /* --- the file --- */

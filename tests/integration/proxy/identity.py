@@ -96,6 +96,7 @@ def test_a_successor_replaces_what_it_registers_and_inherits_nothing_else() -> N
         for name in "again", "long-ttl":
             dead.register(name, Check=LONG_TTL)
         dead.register("unchecked")
+        dead.register("short-ttl", Check=LONG_TTL | {"TTL": "1m"})
         dead.register("database", Address="192.0.2.1")
         dead.put("session/create")
         dead.proxy.kill()
@@ -103,6 +104,7 @@ def test_a_successor_replaces_what_it_registers_and_inherits_nothing_else() -> N
         successor.register("again", Check={"TTL": "1h"})
         successor.put("agent/check/pass/service:again")
         world.wait_for("again on m at 10.0.0.21", "database on m at 10.0.0.21")
+        same(world.node.json("/v1/agent/checks?node=m")["_raftkv_replaced:short-ttl"]["Status"], "critical")
         same(world.node.json("/v1/session/list"), [])
         successor.register("unchecked")
         successor.put("agent/service/deregister/again")
@@ -171,8 +173,9 @@ def test_a_machine_that_loses_its_name_is_offered_under_its_address() -> None:
 def test_a_reboot_brings_back_only_what_listens_again() -> None:
     with World() as world:
         before = Machine(world, 20, "state").start()
-        for name, port in ("dead", 8080), ("runs", 8081):
-            before.register(name, Port=port)
+        before.register("dead", Port=8080)
+        before.register("dead-by-name", Port=8082, Address=socket.gethostname())
+        before.register("runs", Port=8081)
         before.proxy.kill()
         world.put("catalog/deregister", {"Node": "m"})
         os.utime(f"{world.folder}/state.registrations", (0, 0))  # the time of the last contact

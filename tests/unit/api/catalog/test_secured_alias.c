@@ -115,6 +115,9 @@ START_TEST(rule_for_the_name_allows_maintenance_of_the_address_while_the_proxy_r
     secured_do("PUT agent/service/register", "{'Name':'early'}");
     secured_expect(other.text, request, "", 403, "");
     secured_expect(denied.text, request, "", 403, "");
+    harness.peer[RK_IP_SIZE - 1]++;
+    secured_expect(own.text, request, "", 403, "");
+    harness.peer[RK_IP_SIZE - 1]--;
     secured_expect(own.text, request, "", 200, "");
     ck_assert(!has("GET health/service/early?passing", "early"));
     secured_do("PUT agent/check/deregister/_raftkv_proxy?node=m", "");

@@ -473,7 +473,24 @@ START_TEST(drained_machine_registers_nothing_under_its_address)
     proxy_reconcile_name_lost(&w.store, w.now_ms);
     memset(w.catalog, 0, sizeof(w.catalog));
     ck_assert_str_eq(rounds(3), "");
-    ck_assert_int_eq(stored(0)->state, PROXY_REGISTERED);
+    client_drain("", false, "");
+    ck_assert_str_eq(rounds(1), "+0 ");
+}
+END_TEST
+
+START_TEST(deregistration_under_the_address_is_repeated_under_the_name)
+{
+    three_register();
+    backup();
+    proxy_reconcile_name_lost(&w.store, w.now_ms);
+    rounds(1);
+    client_deregister((uint32_t)_i, "");
+    memcpy(w.catalog, w.backup, sizeof(w.backup)); /* what the name still has */
+    proxy_reconcile_name_gained(&w.store, true, w.now_ms);
+    rounds(2);
+    for (int i = 0; i < 3; i++) {
+        ck_assert_uint_eq(w.catalog[i].version, i != _i);
+    }
 }
 END_TEST
 
@@ -616,6 +633,7 @@ TEST_SUITE(proxy_repair)
         tcase, registrations_follow_the_name_and_only_a_successor_inherits_its_maintenance, 0, 2);
     tcase_add_test(tcase, deregistration_during_a_move_removes_the_copy_too);
     tcase_add_test(tcase, drained_machine_registers_nothing_under_its_address);
+    tcase_add_loop_test(tcase, deregistration_under_the_address_is_repeated_under_the_name, 0, 3);
     tcase_add_test(tcase, refused_registration_backs_off_and_ends_with_its_token);
     tcase_add_test(tcase, file_of_0_7_0_is_loaded);
     tcase_add_loop_test(tcase, catalog_settles_to_what_was_asked_for, 0, 40);
