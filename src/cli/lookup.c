@@ -145,7 +145,12 @@ static void addresses_order(const char *text, struct nodes_addresses *position,
     position->count = ipv4_count > list.ipv6_count ? ipv4_count : list.ipv6_count;
 }
 
-static CURLcode lookup(const char *url, uint32_t age_max_ms, uint64_t deadline_ms,
+struct patience {
+    uint32_t age_max_ms; /* of addresses that need no refresh */
+    uint64_t deadline_ms;
+};
+
+static CURLcode lookup(const char *url, struct patience patience,
                        const int interrupts[CLIENT_INTERRUPTS_MAX],
                        struct nodes_addresses *position, struct curl_slist **ret,
                        char error[CURL_ERROR_SIZE])
@@ -159,9 +164,9 @@ static CURLcode lookup(const char *url, uint32_t age_max_ms, uint64_t deadline_m
     if (!prepare(url, &endpoint)) {
         return CURLE_OK;
     }
-    const struct name_entry *entry = current_entry(endpoint.host, age_max_ms);
-    for (int wait_ms = remaining_wait_ms(entry, deadline_ms); wait_ms > 0;
-         wait_ms = remaining_wait_ms(entry, deadline_ms)) {
+    const struct name_entry *entry = current_entry(endpoint.host, patience.age_max_ms);
+    for (int wait_ms = remaining_wait_ms(entry, patience.deadline_ms); wait_ms > 0;
+         wait_ms = remaining_wait_ms(entry, patience.deadline_ms)) {
         if (!await_result(interrupts, wait_ms)) {
             return CURLE_ABORTED_BY_CALLBACK;
         }
@@ -185,11 +190,12 @@ CURLcode lookup_wait(const char *url, uint64_t deadline_ms,
                      const int interrupts[CLIENT_INTERRUPTS_MAX], struct nodes_addresses *position,
                      struct curl_slist **ret, char error[CURL_ERROR_SIZE])
 {
-    return lookup(url, REFRESH_MS, deadline_ms, interrupts, position, ret, error);
+    return lookup(url, (struct patience){REFRESH_MS, deadline_ms}, interrupts, position, ret,
+                  error);
 }
 
 CURLcode lookup_known(const char *url, struct nodes_addresses *position, struct curl_slist **ret,
                       char error[CURL_ERROR_SIZE])
 {
-    return lookup(url, UINT32_MAX, 0, NULL, position, ret, error);
+    return lookup(url, (struct patience){.age_max_ms = UINT32_MAX}, NULL, position, ret, error);
 }
