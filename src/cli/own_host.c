@@ -98,6 +98,10 @@ bool own_host_name(struct call *call, const char **ret)
     bool is_taken = false;
     const bool is_known = name == NULL || name_check(call, name, &is_taken);
 
+    if (is_taken) {
+        cli_note(call->cli,
+                 "warning: another machine has the name %s, so this one goes by its address", name);
+    }
     *ret = is_taken ? NULL : name;
     return is_known;
 }

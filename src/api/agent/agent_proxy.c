@@ -38,17 +38,15 @@ void agent_proxy_list_begin(struct catalog_list *list, const struct api_call *ca
         return;
     }
     struct host host;
-    char caller[RK_ADDRESS_SIZE_MAX + 1];
+    char text[RK_ADDRESS_SIZE_MAX + 1];
     host_of(call, node, &host);
-    host_origin(call, node, caller);
     http_response_header_u64(response, PROXY_TIME_HEADER, node->cluster_time_ms);
     const struct rk_bytes address = address_of(&list->root.registry, host_name(&host));
-    if (address.size > 0 && !rk_bytes_equal_text(address, caller) &&
+    if (address.size > 0 &&
         (call->access == NULL ||
          acl_allows(&call->access->token.rights, ACL_NODE, host_name(&host), ACL_READ))) {
-        (void)snprintf(caller, sizeof(caller), "%.*s", (int)address.size,
-                       (const char *)address.data);
-        http_response_header(response, PROXY_ELSEWHERE_HEADER, caller);
+        (void)snprintf(text, sizeof(text), "%.*s", (int)address.size, (const char *)address.data);
+        http_response_header(response, PROXY_HOST_ADDRESS_HEADER, text);
     }
 }
 

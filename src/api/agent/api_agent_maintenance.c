@@ -56,7 +56,9 @@ struct maintenance {
 static bool skips_guard(struct api_call *call, const struct host *host,
                         const struct maintenance *maintenance)
 {
-    return maintenance->service.size == 0 && machine_is_allowed_by_address(call, host) &&
+    return maintenance->service.size == 0 &&
+           (machine_is_allowed_by_address(call, host) ||
+            machine_is_allowed_from_address(call, host)) &&
            !api_waits_for_refresh(call);
 }
 

@@ -113,6 +113,25 @@ bool machine_list_next(struct catalog_list *list, struct registry_item *ret)
     return false;
 }
 
+bool machine_is_allowed_from_address(const struct api_call *call, const struct host *host)
+{
+    char caller[RK_IP_TEXT_SIZE];
+    struct registry_item item;
+
+    if (call->access == NULL || !call->access->token.rights.has_machine_policy) {
+        return false;
+    }
+    struct acl_rights unless_denied = call->access->token.rights;
+    unless_denied.allows_by_default = true;
+    caller_text(call, caller);
+    return strcmp(caller, host->name) == 0 &&
+           !acl_allows(&call->access->token.rights, ACL_NODE, host_name(host), ACL_WRITE) &&
+           acl_allows(&unless_denied, ACL_NODE, host_name(host), ACL_READ) &&
+           (!registry_get(&call->root->registry, REGISTRY_NODE, host_name(host), REGISTRY_BYTES(""),
+                          &item) ||
+            registry_number(&item.record, REGISTRY_NODE_IS_HOST) != 0);
+}
+
 bool machine_is_allowed_by_address(const struct api_call *call, const struct host *host)
 {
     char name[REGISTRY_NAME_SIZE_MAX + 1];
@@ -128,18 +147,6 @@ bool machine_is_allowed_by_address(const struct api_call *call, const struct hos
     struct acl_rights unless_denied = *rights;
 
     unless_denied.allows_by_default = true;
-    (void)snprintf(text, sizeof(text), "%.*s", (int)address.size, (const char *)address.data);
-    /* A token can give its own node any address, so the request must also come from there. */
-    if (rk_bytes_equal(item.node, address)) {
-        char caller[RK_IP_TEXT_SIZE];
-        caller_text(call, caller);
-        return strcmp(caller, text) == 0 &&
-               registry_number(&item.record, REGISTRY_NODE_IS_HOST) != 0 &&
-               name_at(call->root, text, name) &&
-               acl_allows(rights, ACL_NODE, rk_bytes_of(name), ACL_WRITE) &&
-               !acl_allows(rights, ACL_NODE, address, ACL_WRITE) &&
-               acl_allows(&unless_denied, ACL_NODE, address, ACL_READ);
-    }
     /* A general rule must not override a stricter one for the name. */
     if (address.size == 0 || !acl_allows(rights, ACL_NODE, address, ACL_WRITE) ||
         acl_allows(rights, ACL_NODE, REGISTRY_BYTES(""), ACL_WRITE) ||
@@ -147,6 +154,7 @@ bool machine_is_allowed_by_address(const struct api_call *call, const struct hos
         !acl_allows(&unless_denied, ACL_NODE, item.node, ACL_READ)) {
         return false;
     }
+    (void)snprintf(text, sizeof(text), "%.*s", (int)address.size, (const char *)address.data);
     return name_at(call->root, text, name) && rk_bytes_equal_text(host_name(host), name);
 }
 

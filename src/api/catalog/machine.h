@@ -27,8 +27,11 @@ void machine_list_begin(struct catalog_list *list, const struct api_call *call,
                         const struct node_view *node, enum registry_kind kind);
 bool machine_list_next(struct catalog_list *list, struct registry_item *ret);
 
-/* Whether the token lacks a write rule for this host of a named machine, but has one for the other. The rule for the address
- * may be from before the machine had a name, and the host of the address from a time when another machine had it. */
+/* Whether the token is that of an invited machine, and the host is that of the address from which it calls. The machine's
+ * instances are there while another machine has its name, and the invitation could not know the address. */
+bool machine_is_allowed_from_address(const struct api_call *call, const struct host *host);
+
+/* Whether the token lacks a write rule for the named machine, but has one for its address, as from before it had a name. */
 bool machine_is_allowed_by_address(const struct api_call *call, const struct host *host);
 
 /* Warns if the name of the caller's proxy belongs to a catalog node at another address. */

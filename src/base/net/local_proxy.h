@@ -18,10 +18,10 @@
 #define PROXY_MOVE_HEADER    "X-Raftkv-Move"
 
 /* Response headers. */
-#define PROXY_ELSEWHERE_HEADER  "X-Raftkv-Elsewhere" /* the host's address, if not the caller's */
-#define PROXY_TIME_HEADER       "X-Raftkv-Cluster-Time"
-#define PROXY_RESTORED_HEADER   "X-Raftkv-Restored"   /* the index of the last restore */
-#define PROXY_OTHER_HOST_HEADER "X-Raftkv-Other-Host" /* the machine also has instances there */
+#define PROXY_HOST_ADDRESS_HEADER "X-Raftkv-Host-Address" /* unless the host is a member */
+#define PROXY_TIME_HEADER         "X-Raftkv-Cluster-Time"
+#define PROXY_RESTORED_HEADER     "X-Raftkv-Restored"   /* the index of the last restore */
+#define PROXY_OTHER_HOST_HEADER   "X-Raftkv-Other-Host" /* the machine also has instances there */
 /* The proxy tells its client that it added its default token. This precedes the member's headers. */
 #define PROXY_TOKEN_HEADER "X-Raftkv-Default-Token"
 

@@ -19,6 +19,12 @@ enum proxy_name_step proxy_name_judge(struct proxy_name *name, const char *notes
 {
     const bool is_own = boot_is_in(name->boot, notes) && (is_fresh || !is_of_copy(name, notes));
 
+    name->fresh_ms = is_fresh ? now_ms : name->fresh_ms;
+    /* A restore can remove the check of a live holder, which needs time to register it again. */
+    if (*notes == '\0' && name->taken_ms != 0 && name->taken_ms < name->fresh_ms &&
+        now_ms < name->fresh_ms + PROXY_CHECK_TTL_MS) {
+        return PROXY_NAME_YIELD;
+    }
     if (is_own || *notes == '\0') {
         (void)snprintf(name->seen, sizeof(name->seen), "%s", notes);
         (void)snprintf(name->sent, sizeof(name->sent), "%s%s%s", place, name->boot.id,

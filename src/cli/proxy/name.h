@@ -24,6 +24,7 @@ struct proxy_name {
     struct boot boot;
     char seen[PROXY_NOTES_SIZE];
     char sent[PROXY_NOTES_SIZE];
+    uint64_t fresh_ms; /* of the last call with `is_fresh` */
     uint64_t taken_ms; /* since when another machine has had the name, or 0 */
 };
 

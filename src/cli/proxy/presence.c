@@ -53,11 +53,10 @@ static void name_yield(struct proxy_presence *presence, const char *notes)
     }
     presence->has_verdict = true;
     presence->has_claimed = false;
-    presence->moved_to[0] = '\0';
 }
 
 /* A proxy whose token may not register the check uses a free name too. */
-static void name_use(struct proxy_presence *presence, const char *former, uint64_t now_ms)
+static void name_use(struct proxy_presence *presence, const char *host, uint64_t now_ms)
 {
     struct proxy *proxy = presence->proxy;
 
@@ -71,12 +70,11 @@ static void name_use(struct proxy_presence *presence, const char *former, uint64
     if (presence->has_claimed) {
         cli_note(proxy->cli, "this machine is %s", proxy->name);
     }
-    /* The host keeps its address if no instance moves it, so the entries are sent only once. */
-    if (former != NULL && strcmp(presence->moved_to, proxy->address) != 0) {
-        proxy_reconcile_moved(&proxy->store);
+    /* A machine with several addresses has not moved until another registration has moved its host. */
+    const char *before = *proxy->store.source != '\0' ? proxy->store.source : host;
+    if (strcmp(host, proxy->address) == 0 || !proxy_has_address(before)) {
+        proxy_reconcile_address(&proxy->store, before, proxy->address);
     }
-    (void)snprintf(presence->moved_to, sizeof(presence->moved_to), "%s",
-                   former != NULL ? proxy->address : "");
     presence->has_verdict = true;
     presence->has_claimed = false;
 }
@@ -89,9 +87,7 @@ static void check_judge(struct proxy_presence *presence, const struct proxy_answ
     json_t *checks = proxy_answer_json(answer);
     const char *notes = reply_text(json_object_get(checks, PROXY_CHECK), "Notes");
     const char *source = proxy_answer_header(answer, "X-Raftkv-Source");
-    const char *elsewhere = proxy_answer_header(answer, PROXY_ELSEWHERE_HEADER);
-    /* A machine with several addresses reaches some members from another one. */
-    const char *former = *elsewhere != '\0' && !proxy_has_address(elsewhere) ? elsewhere : NULL;
+    const char *host = proxy_answer_header(answer, PROXY_HOST_ADDRESS_HEADER);
     char place[PLACE_SIZE];
 
     if (store->is_by_address && strcmp(source, proxy->address) != 0) {
@@ -109,13 +105,14 @@ static void check_judge(struct proxy_presence *presence, const struct proxy_answ
         name_yield(presence, notes);
     } else if (step == PROXY_NAME_CLAIM &&
                (now_ms < presence->claim_due_ms || presence->has_claimed)) {
-        name_use(presence, former, now_ms);
+        name_use(presence, host, now_ms);
     } else {
-        step_send(presence, step, former);
+        const bool is_own = *host == '\0' || strcmp(host, source) == 0 || proxy_has_address(host);
+        step_send(presence, step, is_own ? NULL : host);
     }
     if (store->holds_name) {
         presence->read_due_ms = now_ms + READ_MS;
-        name_use(presence, former, now_ms);
+        name_use(presence, host, now_ms);
     }
     presence->epoch = step != PROXY_NAME_REMOVE ? store->epoch : presence->epoch;
     json_decref(checks);

@@ -18,9 +18,8 @@ struct proxy_presence {
     uint64_t began_ms;         /* of the latest renewal */
     uint64_t due_ms;
     uint64_t read_due_ms;
-    uint64_t claim_due_ms;          /* 0 unless a request was refused */
-    uint32_t epoch;                 /* of the store, when the check was last read */
-    char moved_to[RK_IP_TEXT_SIZE]; /* from where the entries were sent again, or "" */
+    uint64_t claim_due_ms; /* 0 unless a request was refused */
+    uint32_t epoch;        /* of the store, when the check was last read */
 };
 
 /* Also sets proxy->identity. */

@@ -16,9 +16,9 @@ enum {
     UNKNOWN_TOKEN_TRIES_MAX = 90, /* about an hour, in which a restore can bring the token back */
 };
 
-static bool belongs_to(const struct proxy_entry *entry, const struct proxy_entry *instance)
+static bool belongs_to(const struct proxy_entry *check, const struct proxy_entry *instance)
 {
-    return instance->kind == PROXY_KIND_INSTANCE && strcmp(entry->instance, instance->id) == 0;
+    return instance->kind == PROXY_KIND_INSTANCE && strcmp(check->instance, instance->id) == 0;
 }
 
 static bool replaces_checks(const struct proxy_entry *instance)
@@ -301,9 +301,14 @@ void proxy_reconcile_follow(struct proxy_store *store, const char *cluster, uint
     store->epoch++;
 }
 
-void proxy_reconcile_moved(struct proxy_store *store)
+/* A registration moves the host, and allows its checks to connect to the address from which it came. */
+void proxy_reconcile_address(struct proxy_store *store, const char *before, const char *address)
 {
-    for (uint32_t i = 0; i < store->count; i++) {
+    const bool has_moved = *before != '\0' && strcmp(before, address) != 0;
+
+    store->is_changed |= strcmp(store->source, address) != 0;
+    (void)snprintf(store->source, sizeof(store->source), "%s", address);
+    for (uint32_t i = 0; i < store->count && has_moved; i++) {
         if (store->at[i]->kind != PROXY_KIND_MAINTENANCE && !proxy_entry_is_removal(store->at[i])) {
             state_put(store, store->at[i], PROXY_DUE);
         }

@@ -35,8 +35,8 @@ void proxy_reconcile_doubt(struct proxy_store *store, uint64_t now_ms);
 /* Call for each listing. A restore or another cluster makes the entries uncertain. */
 void proxy_reconcile_follow(struct proxy_store *store, const char *cluster,
                             uint64_t restored_index);
-/* The catalog has the machine at an address that it does not have. */
-void proxy_reconcile_moved(struct proxy_store *store);
+/* Makes the entries due if the machine's address has changed. `before` is "" if it is unknown. */
+void proxy_reconcile_address(struct proxy_store *store, const char *before, const char *address);
 void proxy_reconcile_name_lost(struct proxy_store *store, uint64_t now_ms);
 /* A successor inherits the maintenance of its name. A machine that has run beside the last holder does not. */
 void proxy_reconcile_name_gained(struct proxy_store *store, bool is_successor, uint64_t now_ms);

@@ -71,6 +71,7 @@ struct proxy_store {
     bool has_new_removal;              /* likewise */
 
     char cluster[64];
+    char source[64]; /* the address from which the entries were registered, or "" */
     uint64_t restored_index;
     uint32_t epoch;              /* counts restores and rebuilds */
     uint64_t booted_ms;          /* when the entries were inherited, or 0 */

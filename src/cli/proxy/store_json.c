@@ -76,8 +76,9 @@ json_t *proxy_store_to_json(const struct proxy_store *store, const char *name, c
         json_object_set_new(entries, json_string_value(key), entry_to_json(entry));
         json_decref(key);
     }
-    return json_pack("{ss ss ss sI so}", "node", name, "boot", boot, "cluster_id", store->cluster,
-                     "restored", (json_int_t)store->restored_index, "registrations", entries);
+    return json_pack("{ss ss ss ss sI so}", "node", name, "source", store->source, "boot", boot,
+                     "cluster_id", store->cluster, "restored", (json_int_t)store->restored_index,
+                     "registrations", entries);
 }
 
 static struct proxy_entry *entry_from_json(const char *key, const json_t *json)
@@ -126,6 +127,7 @@ bool proxy_store_from_json(struct proxy_store *store, json_t *json, const char *
     json_t *value = NULL;
 
     reply_take_text(json, "cluster_id", store->cluster, sizeof(store->cluster));
+    reply_take_text(json, "source", store->source, sizeof(store->source));
     store->restored_index = proxy_number(json, "restored");
     json_object_foreach(entries, key, value)
     {

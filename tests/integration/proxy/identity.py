@@ -121,6 +121,20 @@ def test_a_running_machine_is_offered_at_its_new_address_and_keeps_its_sessions(
         same(len(world.node.json("/v1/session/list")), 1)
 
 
+def test_checks_follow_a_move_that_another_registration_has_made_first() -> None:
+    with World() as world:
+        machine = Machine(world, 20, "state").start()
+        world.enter_context(machine.run(socket.create_server, ("", 8080)))
+        machine.register("a", Check={"TCP": "localhost:8080", "Interval": "1s"})
+        world.wait_for("a on m at 10.0.0.20")
+        machine.proxy.kill()
+        machine.run(shell, "ip address flush dev eth0 && ip address add 10.0.0.21/24 dev eth0")
+        machine.run(world.put, "agent/service/register?node=m", {"Name": "db"})
+        world.wait_for()
+        machine.start()
+        world.wait_for("a on m at 10.0.0.21")
+
+
 def test_machines_that_start_together_do_not_share_a_name() -> None:
     with World() as world:
         world.node.pause()

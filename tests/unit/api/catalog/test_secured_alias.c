@@ -101,13 +101,20 @@ START_TEST(address_needs_the_rights_for_the_name)
 }
 END_TEST
 
-START_TEST(rule_for_the_name_allows_maintenance_of_the_address_while_the_proxy_runs)
+static struct uuid invited_token(const char *name, const char *rules)
+{
+    secured_do("PUT acl/policy",
+               formatted("{'Name':'raftkv-machine-%s','Rules':'%s'}", name, rules));
+    secured_do("PUT acl/token", formatted("{'Policies':[{'Name':'raftkv-machine-%s'}]}", name));
+    return secured_uuid("SecretID");
+}
+
+START_TEST(invited_machine_may_drain_the_host_of_its_own_address)
 {
     const char *request = "PUT agent/maintenance?enable=true&node=" ADDRESS;
-    const struct uuid own = secured_token("node `m` { policy = `write` }");
-    const struct uuid other = secured_token("node `unwatched` { policy = `write` }");
-    const struct uuid denied =
-        secured_token("node `m` { policy = `write` } node `" ADDRESS "` { policy = `deny` }");
+    const struct uuid own = invited_token("m", "node `m` { policy = `write` }");
+    const struct uuid denied = invited_token("denied", "node `" ADDRESS "` { policy = `deny` }");
+    const struct uuid other = secured_token("node `m` { policy = `write` }");
 
     secured_do("PUT catalog/register", "{'Node':'" ADDRESS "','Address':'" ADDRESS "'}");
     secured_expect(own.text, request, "", 403, "");
@@ -120,8 +127,6 @@ START_TEST(rule_for_the_name_allows_maintenance_of_the_address_while_the_proxy_r
     harness.peer[RK_IP_SIZE - 1]--;
     secured_expect(own.text, request, "", 200, "");
     ck_assert(!has("GET health/service/early?passing", "early"));
-    secured_do("PUT agent/check/deregister/_raftkv_proxy?node=m", "");
-    secured_expect(own.text, request, "", 403, "");
 }
 END_TEST
 
@@ -134,5 +139,5 @@ TEST_SUITE(secured_alias)
     tcase_add_test(tcase, node_with_the_address_as_its_name_comes_first);
     tcase_add_test(tcase, address_never_stands_for_a_node_of_the_catalog_api);
     tcase_add_test(tcase, address_needs_the_rights_for_the_name);
-    tcase_add_test(tcase, rule_for_the_name_allows_maintenance_of_the_address_while_the_proxy_runs);
+    tcase_add_test(tcase, invited_machine_may_drain_the_host_of_its_own_address);
 }

@@ -88,11 +88,23 @@ START_TEST(successor_is_who_never_saw_the_other_renew)
 }
 END_TEST
 
+START_TEST(restore_does_not_give_the_name_to_a_clone)
+{
+    struct proxy_name name = name_new();
+
+    ck_assert_int_eq(proxy_name_judge(&name, THERE "b", HERE, true, 1000), PROXY_NAME_YIELD);
+    ck_assert_int_eq(proxy_name_judge(&name, "", HERE, true, 50000), PROXY_NAME_YIELD);
+    ck_assert_int_eq(proxy_name_judge(&name, "", HERE, false, 56000), PROXY_NAME_YIELD);
+    ck_assert_int_eq(proxy_name_judge(&name, "", HERE, false, 65000), PROXY_NAME_CLAIM);
+}
+END_TEST
+
 TEST_SUITE(proxy_name)
 {
     tcase_add_test(tcase, starting_proxy_tells_its_own_check_from_others);
     tcase_add_test(tcase, inode_decides_without_a_cookie);
     tcase_add_test(tcase, running_proxy_never_removes_the_check_of_a_lookalike);
     tcase_add_test(tcase, only_one_copy_of_a_running_machine_keeps_the_name);
+    tcase_add_test(tcase, restore_does_not_give_the_name_to_a_clone);
     tcase_add_test(tcase, successor_is_who_never_saw_the_other_renew);
 }
