@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/assert.h"
@@ -17,6 +18,7 @@ enum { WATCHED_STEP = 64 };
 struct watched {
     uint32_t events;    /* 0 if not registered */
     bool is_connection; /* else it is internal to libcurl, which closes it itself */
+    ino_t inode;        /* of a connection */
     bool is_idle;       /* kept open for reuse; libcurl is not polling it */
 };
 
@@ -57,6 +59,13 @@ void link_sockets_unwatch(struct link_sockets *sockets, curl_socket_t socket)
     }
 }
 
+static ino_t inode_of(int socket)
+{
+    struct stat status;
+
+    return fstat(socket, &status) == 0 ? status.st_ino : 0;
+}
+
 curl_socket_t link_sockets_open(void *context, curlsocktype purpose, struct curl_sockaddr *address)
 {
     (void)purpose;
@@ -65,7 +74,8 @@ curl_socket_t link_sockets_open(void *context, curlsocktype purpose, struct curl
     if (opened < 0) {
         return CURL_SOCKET_BAD;
     }
-    *watched_at(context, opened) = (struct watched){.is_connection = true};
+    *watched_at(context, opened) =
+        (struct watched){.is_connection = true, .inode = inode_of(opened)};
     return opened;
 }
 
@@ -114,10 +124,12 @@ bool link_sockets_drop_idle(struct link_sockets *sockets, curl_socket_t socket)
     return true;
 }
 
+/* A socket that never connected can be closed without link_sockets_close(), and its descriptor may be a client's by now. */
 void link_sockets_end_idle(const struct link_sockets *sockets)
 {
     for (size_t i = 0; i < sockets->watched_count; i++) {
-        if (sockets->watched[i].is_connection && sockets->watched[i].is_idle) {
+        const struct watched *watched = &sockets->watched[i];
+        if (watched->is_connection && watched->is_idle && watched->inode == inode_of((int)i)) {
             (void)shutdown((int)i, SHUT_RDWR);
         }
     }
