@@ -1,6 +1,9 @@
 #include "cli/own_host.h"
 
+#include <stdlib.h>
+
 #include "base/min.h"
+#include "base/net/http_status.h"
 #include "base/net/local_proxy.h"
 #include "base/text/parse.h"
 #include "cli/boot.h"
@@ -11,52 +14,49 @@
 
 enum { PROXY_ANSWER_MS = 5000, TEXT_SIZE = 128 };
 
-/* Returns false unless `cluster join` has set up a proxy with this name. */
-static bool proxy_url_find(const char *name, char ret[TEXT_SIZE])
+/* The port is that from `cluster join`, or else the default. */
+static void proxy_url_write(char ret[TEXT_SIZE])
 {
     char path[PATH_MAX];
-    char recorded[TEXT_SIZE];
     char port[sizeof("65535")] = "";
     uint64_t number = 0;
     struct rk_buf text;
 
     rk_buf_init(&text, SETTINGS_TEXT_SIZE_MAX);
-    if (defaults_find_file("", "proxy.env", path) && input_try_text(path, &text) &&
-        settings_text_get(rk_buf_bytes(&text), "RAFTKV_PROXY_NODE", recorded, sizeof(recorded)) &&
-        strcmp(recorded, name) == 0) {
+    if (defaults_find_file("", "proxy.env", path) && input_try_text(path, &text)) {
         (void)settings_text_get(rk_buf_bytes(&text), "PROXY_PORT", port, sizeof(port));
     }
     rk_buf_done(&text);
-    (void)snprintf(ret, TEXT_SIZE, "http://127.0.0.1:%s/v1/agent/self", port);
-    return rk_parse_u64(port, &number) == RK_OK;
+    (void)snprintf(ret, TEXT_SIZE, "http://127.0.0.1:%s/v1/agent/self",
+                   rk_parse_u64(port, &number) == RK_OK ? port : "8500");
 }
 
 /* Sets *is_taken if the proxy responds, which it does once it has decided on its name. The request has no token, because
  * any user can listen on the port of a stopped proxy. */
 static void proxy_ask(const char *name, uint32_t timeout_ms, bool *is_taken)
 {
-    struct client_response response;
-    char url[TEXT_SIZE];
-
-    if (!proxy_url_find(name, url)) {
-        return;
-    }
     CURL *easy = curl_easy_init();
+    struct client_response response;
+    char text[TEXT_SIZE];
+
     client_response_init(&response);
-    curl_easy_setopt(easy, CURLOPT_URL, url);
+    proxy_url_write(text);
+    curl_easy_setopt(easy, CURLOPT_URL, text);
     curl_easy_setopt(easy, CURLOPT_PROXY, "");
     curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
     curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, (long)rk_min_u64(timeout_ms, PROXY_ANSWER_MS));
     curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, transfer_body_take);
     curl_easy_setopt(easy, CURLOPT_WRITEDATA, &response.body);
-    (void)curl_easy_perform(easy);
-    curl_easy_cleanup(easy);
-    json_t *self = json_loadb((const char *)response.body.data, response.body.size, 0, NULL);
-    const char *used = reply_text(json_object_get(self, "Config"), "NodeName");
-    if (*used != '\0') {
-        *is_taken = strcmp(used, name) != 0;
+    if (curl_easy_perform(easy) == CURLE_OK) {
+        curl_easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &response.status);
+        struct curl_header *taken = NULL;
+        if (curl_easy_header(easy, PROXY_TAKEN_HEADER, 0, CURLH_HEADER, -1, &taken) == CURLHE_OK) {
+            *is_taken = strcmp(taken->value, name) == 0;
+        } else if (response.status == HTTP_STATUS_OK) {
+            *is_taken = false;
+        }
     }
-    json_decref(self);
+    curl_easy_cleanup(easy);
     client_response_done(&response);
 }
 
@@ -71,9 +71,10 @@ static bool read_send(struct call *call)
 }
 
 /* Without a word from the proxy, a check from this machine's address is taken for its own: the machine has rebooted, or
- * the command runs in a container. */
+ * the command runs in a container. A name from the environment may be meant for another address, so it stays too. */
 static bool name_check(struct call *call, const char *name, bool *ret_is_taken)
 {
+    const char *given = getenv("RAFTKV_PROXY_NODE");
     char source[TEXT_SIZE];
 
     call_next(call, "GET", "/v1/agent/checks", NULL);
@@ -86,7 +87,8 @@ static bool name_check(struct call *call, const char *name, bool *ret_is_taken)
     *ret_is_taken = false;
     if (call->response.source[0] != '\0' && !boot_is_in(boot_read(), notes)) {
         (void)snprintf(source, sizeof(source), " via %s, ", call->response.source);
-        *ret_is_taken = *notes != '\0' && strstr(notes, source) == NULL;
+        *ret_is_taken =
+            (given == NULL || *given == '\0') && *notes != '\0' && strstr(notes, source) == NULL;
         proxy_ask(name, call->request.timeout_ms, ret_is_taken);
     }
     return true;

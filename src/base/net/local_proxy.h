@@ -24,6 +24,8 @@
 #define PROXY_OTHER_HOST_HEADER   "X-Raftkv-Other-Host" /* the machine also has instances there */
 /* The proxy tells its client that it added its default token. This precedes the member's headers. */
 #define PROXY_TOKEN_HEADER "X-Raftkv-Default-Token"
+/* With /v1/agent/self, the name that the proxy has had to give up. */
+#define PROXY_TAKEN_HEADER "X-Raftkv-Name-Taken"
 
 #define PROXY_CHECK "_raftkv_proxy" /* the check that exists while the machine's proxy is alive */
 /* Followed by the ID of an instance that the previous machine with the name has left behind. */

@@ -125,6 +125,10 @@ static void answer_render(struct relay *relay, struct proxy_answer *answer)
     if (relay->may_be_applied && *proxy_answer_header(answer, outcome_header) != '\0') {
         http_response_header_static(&relay->response, outcome_header, "unknown");
     }
+    if (relay->proxy->store.is_by_address &&
+        proxy_request_has_path(&relay->request, "/v1/agent/self")) {
+        http_response_header_static(&relay->response, PROXY_TAKEN_HEADER, relay->proxy->name);
+    }
     proxy_answer_render(answer, &relay->response);
 }
 

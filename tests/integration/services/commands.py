@@ -15,6 +15,8 @@ from pathlib import Path
 
 from harness.cases import cases_in, check, run_cases_together, same
 from harness.cluster import Cluster
+from harness.processes import free_port
+from harness.proxy import Proxy
 from harness.waiting import wait_for, wait_for_value
 
 RAFTKVD, RAFTKV = sys.argv[1:]
@@ -28,8 +30,13 @@ class World(contextlib.ExitStack):
         super().__init__()
         self.cluster = self.enter_context(Cluster(RAFTKVD, 1, ["--busy-poll=off"]))
         self.node, self.folder = self.cluster.nodes[0], Path(self.cluster.directory)
+        (self.folder / "client.env").write_text(f"RAFTKV_ADDR={self.node.client}\nRAFTKV_CA=/dev/null\n")
+        self.proxy_port_set(free_port())
         self.environment = dict(os.environ, RAFTKV_ADDR=f"http://{self.node.client}",
-                                RAFTKV_CLIENT_ENV="/dev/null", RAFTKV_PROXY_NODE="image")
+                                RAFTKV_CLIENT_ENV=str(self.folder / "client.env"))
+
+    def proxy_port_set(self, port: int) -> None:
+        (self.folder / "proxy.env").write_text(f"RAFTKV_PROXY_NODE=image\nPROXY_PORT={port}\n")
 
     def put(self, path: str, body: object = None) -> str:
         got = self.node.request("PUT", "/v1/" + path, body)
@@ -94,23 +101,34 @@ def test_a_clone_finds_its_own_instances_with_and_without_the_name() -> None:
 def test_the_local_proxy_decides_and_gets_no_token() -> None:
     tokens = []
 
-    class Proxy(http.server.BaseHTTPRequestHandler):
+    class Impostor(http.server.BaseHTTPRequestHandler):
         def do_GET(self) -> None:
             tokens.append(self.headers["X-Consul-Token"])
-            self.wfile.write(b'HTTP/1.0 200 OK\r\n\r\n{"Config": {"NodeName": "n1"}}')
+            self.wfile.write(b"HTTP/1.0 200 OK\r\nX-Raftkv-Name-Taken: image\r\n\r\n")
 
-    with World() as world, http.server.HTTPServer((ADDRESS, 0), Proxy) as proxy:
+    with World() as world, http.server.HTTPServer((ADDRESS, 0), Impostor) as proxy:
         threading.Thread(target=proxy.serve_forever, daemon=True).start()
         world.callback(proxy.shutdown)
         world.original_start(ADDRESS)
         world.run("service register rebooted")
         same(world.hosts("rebooted"), ["image"])
-        (world.folder / "client.env").write_text(f"RAFTKV_ADDR={world.node.client}\nRAFTKV_CA=/dev/null\n")
-        (world.folder / "proxy.env").write_text(f"RAFTKV_PROXY_NODE=image\nPROXY_PORT={proxy.server_port}\n")
-        world.environment |= {"RAFTKV_CLIENT_ENV": str(world.folder / "client.env"), "RAFTKV_TOKEN": "secret"}
+        world.proxy_port_set(proxy.server_port)
+        world.environment["RAFTKV_TOKEN"] = "secret"
         world.run("service register behind-nat")
         same(world.hosts("behind-nat"), [ADDRESS])
         same(tokens, [None])
+
+
+def test_a_name_from_the_environment_stays_unless_the_local_proxy_has_given_it_up() -> None:
+    with World() as world:
+        world.original_start()
+        world.environment["RAFTKV_PROXY_NODE"] = "image"
+        world.run("service register in-a-container")
+        proxy = world.enter_context(Proxy(RAFTKV, world.folder, [world.node.client], ["--node", "image"]))
+        wait_for("the decision", lambda: "another machine" in proxy.log())
+        world.proxy_port_set(proxy.port)
+        world.run("service register on-a-clone")
+        same(world.hosts("in-a-container") + world.hosts("on-a-clone"), ["image", ADDRESS])
 
 
 def test_running_commands_leave_a_name_that_another_machine_gets() -> None:
