@@ -12,7 +12,7 @@
 enum {
     PREFIX_SIZE = sizeof(PROXY_KEY_FIRST) - 1,
     USED_PERCENT_MAX = 40,
-    PROMPT_MS = 500, /* a proxy waits longer than this for a silent member */
+    SET_BACK_MS = 2000,
 };
 
 bool proxy_key_parse(const char *text, struct proxy_key *ret)
@@ -91,11 +91,13 @@ bool proxy_key_is_first(const struct api_call *call)
     return call->has_proxy_key && call->proxy_key.is_first;
 }
 
+/* A leader that was frozen can learn the earlier time of its successor before it reads the requests that have waited. */
 bool proxy_key_may_have_copy(const struct api_call *call, const struct node_view *node)
 {
     return call->has_proxy_key &&
-           (!call->proxy_key.is_first ||
-            node->cluster_time_ms + PROXY_KEY_LIFE_MS > call->proxy_key.deadline_ms + PROMPT_MS);
+           (!call->proxy_key.is_first || node->time_set_back_age_ms < SET_BACK_MS ||
+            node->cluster_time_ms + PROXY_KEY_LIFE_MS >
+                call->proxy_key.deadline_ms + PROXY_KEY_PROMPT_MS);
 }
 
 /* A recorded result has a lower size limit. */

@@ -88,6 +88,7 @@ struct node_view {
     raft_index last_index;
     raft_index durable_index;
     uint64_t cluster_time_ms;
+    uint64_t time_set_back_age_ms;  /* since a new leader set that back; UINT64_MAX: never */
     uint64_t leader_contact_age_ms; /* 0 on the leader; UINT64_MAX: no contact yet */
     uint64_t
         data_age_ms; /* only writes more recent than this can be missing; UINT64_MAX: unknown */

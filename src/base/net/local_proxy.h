@@ -49,6 +49,7 @@ enum {
     PROXY_CHECK_TTL_MS =
         13000,                 /* an election can restart it, and twice this must stay below 30 s */
     PROXY_KEY_LIFE_MS = 10000, /* from the first attempt to the deadline */
+    PROXY_KEY_PROMPT_MS = 500, /* a TTL update that is read sooner counts as the only copy */
     PROXY_KEY_WINDOW_MS = 15000, /* for which the result is kept */
 };
 

@@ -451,6 +451,11 @@ static bool should_leave(const struct relay *relay, uint64_t now_ms)
     if (member->health == PROXY_READY || relay->fetch.is_paused) {
         return false;
     }
+    /* A probe can be late soon after the request was sent. A member that woke up then would apply this copy too. */
+    if (request->is_ttl_update && has_own_key(relay) &&
+        now_ms + PROXY_KEY_LIFE_MS <= relay->deadline_ms + PROXY_KEY_PROMPT_MS + TICK_MS) {
+        return false;
+    }
     const struct proxy_member *other =
         proxy_members_choose(&relay->proxy->members, relay->failed_members);
     const bool has_better =

@@ -394,6 +394,12 @@ static void store_numbers(struct node_status *status, const struct node_context 
 
 void status_set_time(struct node_status *status, uint64_t cluster_ms, uint64_t now_ms)
 {
+    enum { JITTER_MS = 100 };
+    const uint64_t offset_ms = atomic_load(&status->numbers.time_offset_ms);
+
+    if (offset_ms != 0 && cluster_ms + JITTER_MS < now_ms + offset_ms) {
+        atomic_store(&status->numbers.time_set_back_ms, now_ms);
+    }
     atomic_store(&status->numbers.time_offset_ms, cluster_ms - now_ms);
 }
 

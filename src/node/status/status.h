@@ -26,7 +26,8 @@ struct node_numbers {
     _Atomic uint64_t turned_at_ms;
     _Atomic uint64_t state_bytes;
     _Atomic uint64_t state_size;
-    _Atomic uint64_t time_offset_ms; /* cluster time minus monotonic time, modulo 2^64 */
+    _Atomic uint64_t time_offset_ms;   /* cluster time minus monotonic time, modulo 2^64 */
+    _Atomic uint64_t time_set_back_ms; /* when that last fell noticeably, or 0 */
     _Atomic uint64_t current_as_of_ms;
     _Atomic bool is_listed;     /* this node has appeared in the catalog, or timed out */
     _Atomic bool has_caught_up; /* since startup; false if diverged or removed */

@@ -38,6 +38,7 @@ static void copy_numbers(const struct node_status *status, struct node_view *vie
     view->durable_index = atomic_load(&status->numbers.durable_index);
     view->state_size = atomic_load(&status->numbers.state_size);
     view->cluster_time_ms = now_ms + atomic_load(&status->numbers.time_offset_ms);
+    view->time_set_back_age_ms = age_ms(&status->numbers.time_set_back_ms, now_ms);
     view->leader_contact_age_ms =
         is_leader(view) ? 0 : age_ms(&status->numbers.leader_contact_ms, now_ms);
     view->data_age_ms = age_ms(&status->numbers.current_as_of_ms, now_ms);
