@@ -48,11 +48,12 @@ static void proxy_ask(const char *name, uint32_t timeout_ms, bool *is_taken)
     curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, transfer_body_take);
     curl_easy_setopt(easy, CURLOPT_WRITEDATA, &response.body);
     if (curl_easy_perform(easy) == CURLE_OK) {
-        curl_easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &response.status);
         struct curl_header *taken = NULL;
+        long status = 0;
+        curl_easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &status);
         if (curl_easy_header(easy, PROXY_TAKEN_HEADER, 0, CURLH_HEADER, -1, &taken) == CURLHE_OK) {
             *is_taken = strcmp(taken->value, name) == 0;
-        } else if (response.status == HTTP_STATUS_OK) {
+        } else if (status == HTTP_STATUS_OK) {
             *is_taken = false;
         }
     }
