@@ -113,6 +113,20 @@ bool machine_list_next(struct catalog_list *list, struct registry_item *ret)
     return false;
 }
 
+static bool may_write_all_instances(const struct api_call *call, const struct host *host)
+{
+    struct registry_walk walk;
+
+    registry_walk_all(&walk, &call->root->registry, REGISTRY_SERVICE, host_name(host));
+    for (struct registry_item instance; registry_walk_next(&walk, &instance);) {
+        if (!acl_allows(&call->access->token.rights, ACL_SERVICE,
+                        registry_text(&instance.record, REGISTRY_SERVICE_NAME), ACL_WRITE)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 bool machine_is_allowed_from_address(const struct api_call *call, const struct host *host)
 {
     char caller[RK_IP_TEXT_SIZE];
@@ -129,7 +143,8 @@ bool machine_is_allowed_from_address(const struct api_call *call, const struct h
            acl_allows(&unless_denied, ACL_NODE, host_name(host), ACL_READ) &&
            (!registry_get(&call->root->registry, REGISTRY_NODE, host_name(host), REGISTRY_BYTES(""),
                           &item) ||
-            registry_number(&item.record, REGISTRY_NODE_IS_HOST) != 0);
+            registry_number(&item.record, REGISTRY_NODE_IS_HOST) != 0) &&
+           may_write_all_instances(call, host);
 }
 
 bool machine_is_allowed_by_address(const struct api_call *call, const struct host *host)

@@ -28,7 +28,8 @@ void machine_list_begin(struct catalog_list *list, const struct api_call *call,
 bool machine_list_next(struct catalog_list *list, struct registry_item *ret);
 
 /* Whether the token is that of an invited machine, and the host is that of the address from which it calls. The machine's
- * instances are there while another machine has its name, and the invitation could not know the address. */
+ * instances are there while another machine has its name, and the invitation could not know the address.
+ * Machines behind NAT share that host, so the token must also cover all its services. */
 bool machine_is_allowed_from_address(const struct api_call *call, const struct host *host);
 
 /* Whether the token lacks a write rule for the named machine, but has one for its address, as from before it had a name. */

@@ -101,6 +101,8 @@ START_TEST(address_needs_the_rights_for_the_name)
 }
 END_TEST
 
+#define MACHINE_RULES "node `m` { policy = `write` } service `early` { policy = `write` }"
+
 static struct uuid invited_token(const char *name, const char *rules)
 {
     secured_do("PUT acl/policy",
@@ -112,9 +114,10 @@ static struct uuid invited_token(const char *name, const char *rules)
 START_TEST(invited_machine_may_drain_the_host_of_its_own_address)
 {
     const char *request = "PUT agent/maintenance?enable=true&node=" ADDRESS;
-    const struct uuid own = invited_token("m", "node `m` { policy = `write` }");
-    const struct uuid denied = invited_token("denied", "node `" ADDRESS "` { policy = `deny` }");
-    const struct uuid other = secured_token("node `m` { policy = `write` }");
+    const struct uuid own = invited_token("m", MACHINE_RULES);
+    const struct uuid denied =
+        invited_token("denied", MACHINE_RULES " node `" ADDRESS "` { policy = `deny` }");
+    const struct uuid other = secured_token(MACHINE_RULES);
 
     secured_do("PUT catalog/register", "{'Node':'" ADDRESS "','Address':'" ADDRESS "'}");
     secured_expect(own.text, request, "", 403, "");
@@ -130,6 +133,23 @@ START_TEST(invited_machine_may_drain_the_host_of_its_own_address)
 }
 END_TEST
 
+/* Machines behind NAT share the host of their address. */
+START_TEST(invited_machine_may_not_drain_or_undrain_the_services_of_others)
+{
+    const struct uuid own = invited_token("m", MACHINE_RULES);
+
+    for (int i = 0; i < 3; i++) {
+        secured_do("PUT agent/service/register",
+                   formatted("{'ID':'%d','Name':'%s'}", i, i == _i ? "foreign" : "early"));
+    }
+    secured_expect(own.text, "PUT agent/maintenance?enable=true&node=" ADDRESS, "", 403, "");
+    ck_assert(has("GET health/service/foreign?passing", "foreign"));
+    secured_do("PUT agent/maintenance?enable=true&node=" ADDRESS, "");
+    secured_expect(own.text, "PUT agent/maintenance?enable=false&node=" ADDRESS, "", 403, "");
+    ck_assert(!has("GET health/service/foreign?passing", "foreign"));
+}
+END_TEST
+
 TEST_SUITE(secured_alias)
 {
     tcase_add_checked_fixture(tcase, setup, secured_close);
@@ -140,4 +160,6 @@ TEST_SUITE(secured_alias)
     tcase_add_test(tcase, address_never_stands_for_a_node_of_the_catalog_api);
     tcase_add_test(tcase, address_needs_the_rights_for_the_name);
     tcase_add_test(tcase, invited_machine_may_drain_the_host_of_its_own_address);
+    tcase_add_loop_test(tcase, invited_machine_may_not_drain_or_undrain_the_services_of_others, 0,
+                        3);
 }
