@@ -5,6 +5,7 @@
 
 #include "base/clock.h"
 #include "base/net/http_status.h"
+#include "base/net/local_proxy.h"
 #include "base/text/json_write.h"
 #include "base/text/parse.h"
 #include "cli/backoff.h"
@@ -32,6 +33,7 @@ struct observation {
     bool is_passing;
     bool has_expired;
     bool has_successor;
+    bool is_marked; /* a proxy has taken it for an instance of the previous machine with its name */
 };
 
 static void check_ids_make(struct instance *instance)
@@ -193,6 +195,7 @@ static struct observation observe(struct instance *instance)
     struct observation seen = {.owner = OWNER_UNKNOWN};
     char notes[sizeof(instance->notes)];
     char status[16];
+    char mark_id[sizeof(PROXY_REPLACED_CHECK) + INSTANCE_NAME_SIZE];
 
     struct call *call = request_begin(instance, "GET", "/v1/agent/checks", NULL);
     if (strchr(instance->id, '`') == NULL) { /* a backtick would end the filter's string */
@@ -212,6 +215,8 @@ static struct observation observe(struct instance *instance)
         seen.has_expired = strcmp(status, "critical") == 0 &&
                            json_string_length(json_object_get(heartbeat, "Output")) > 0;
         seen.has_successor = json_object_get(checks, instance->successor_id) != NULL;
+        (void)snprintf(mark_id, sizeof(mark_id), PROXY_REPLACED_CHECK "%s", instance->id);
+        seen.is_marked = json_object_get(checks, mark_id) != NULL;
     } else if (checks != NULL) {
         seen.owner = OWNER_NONE;
     }
@@ -345,7 +350,7 @@ static bool owner_update(struct instance *instance)
         return false;
     }
     instance->is_replaced = seen.owner == OWNER_OTHER && !seen.has_expired;
-    if (seen.owner == OWNER_OTHER) {
+    if (seen.owner == OWNER_OTHER || seen.is_marked) {
         instance->is_registered = false;
     }
     return true;

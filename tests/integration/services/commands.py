@@ -151,6 +151,22 @@ def test_running_commands_leave_a_name_that_another_machine_gets() -> None:
         same(world.hosts("web", "") + world.hosts("shop", ""), [])
 
 
+def test_service_run_clears_the_mark_of_a_replaced_machine() -> None:
+    with World() as world:
+        for name in "web", "drained":
+            world.start(RAFTKV, "service", "run", name, "--id", name, "--port", "0", "--ttl", "3s",
+                        "--", "sleep", "600")
+            wait_for("the instance", lambda name=name: world.hosts(name))
+        world.run("service maintenance drained on")
+        for name in "web", "drained":
+            world.put("agent/check/register?node=image",
+                      {"Name": f"_raftkv_replaced:{name}", "ServiceID": name, "TTL": "1m"})
+        path = "/v1/agent/checks?node=image"
+        wait_for("the registrations", lambda: "replaced" not in str(world.node.json(path)))
+        wait_for_value("the lookup", lambda: world.hosts("web"), ["image"])
+        check("_service_maintenance:drained" in world.node.json(path), "the drain has ended")
+
+
 def test_a_blocking_query_for_an_address_follows_the_proxy() -> None:
     with World() as world, concurrent.futures.ThreadPoolExecutor(1) as pool:
         path = f"/v1/catalog/node/{ADDRESS}"
