@@ -243,10 +243,13 @@ static bool removal_judge(const struct proxy_comparison *comparison, struct prox
     return false;
 }
 
-/* Operators usually set maintenance at a member. */
+/* Operators usually set maintenance at a member. A drain that the address had from the start is that of an earlier machine,
+ * and must not follow this one to its name. */
 static void maintenance_learn(struct proxy_store *store, const struct proxy_view *view,
                               uint64_t now_ms)
 {
+    const bool learns_of_machine =
+        *view->token == '\0' && (!store->is_by_address || store->was_address_undrained);
     const char *id = NULL;
     json_t *check = NULL;
 
@@ -264,7 +267,7 @@ static void maintenance_learn(struct proxy_store *store, const struct proxy_view
         json_decref(reason);
         if (strcmp(entry->id, id) != 0 ||
             (*entry->instance != '\0' ? instance == NULL || instance->state != PROXY_REGISTERED
-                                      : *view->token != '\0') ||
+                                      : !learns_of_machine) ||
             (old != NULL && (!is_comparable(store, old) || (proxy_entry_is_live(old, now_ms) &&
                                                             old->lasts_ms == entry->lasts_ms)))) {
             proxy_entry_free(entry);
@@ -302,6 +305,9 @@ bool proxy_comparison_judge(const struct proxy_comparison *comparison, struct pr
     for (uint32_t i = 0; i < comparison->count; i++) {
         maintenance_learn(store, &comparison->views[i], now_ms);
     }
+    const json_t *checks = comparison->views[0].checks.items;
+    store->was_address_undrained |=
+        checks != NULL && json_object_get(checks, REGISTRY_NODE_MAINTENANCE) == NULL;
     store->judged_round = store->round;
     store->default_reads_all = comparison->views[0].checks.scope == PROXY_SCOPE_ALL;
     proxy_reconcile_tokens_prune(store);

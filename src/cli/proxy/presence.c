@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "base/net/http_status.h"
+#include "base/net/origin.h"
 #include "cli/proxy/reconcile.h"
 #include "cli/proxy/registrations.h"
 #include "cli/reply.h"
@@ -55,6 +56,11 @@ static void name_yield(struct proxy_presence *presence, const char *notes)
     presence->has_claimed = false;
 }
 
+static bool is_foreign(const struct proxy *proxy, const char *address)
+{
+    return *address != '\0' && strcmp(address, proxy->address) != 0 && !proxy_has_address(address);
+}
+
 /* A proxy whose token may not register the check uses a free name too. */
 static void name_use(struct proxy_presence *presence, const char *host, uint64_t now_ms)
 {
@@ -70,8 +76,12 @@ static void name_use(struct proxy_presence *presence, const char *host, uint64_t
     if (presence->has_claimed) {
         cli_note(proxy->cli, "this machine is %s", proxy->name);
     }
+    /* A registration from another machine can move the host, which the holder of the name then moves back.
+     * Over loopback, the host has the address that the member advertises, whatever that is. */
+    const bool is_moved_away = proxy->store.holds_name && is_foreign(proxy, host) &&
+                               !rk_host_is_loopback(rk_bytes_of(proxy->address));
+    const char *before = *proxy->store.source == '\0' || is_moved_away ? host : proxy->store.source;
     /* A machine with several addresses has not moved until another registration has moved its host. */
-    const char *before = *proxy->store.source != '\0' ? proxy->store.source : host;
     if (strcmp(host, proxy->address) == 0 || !proxy_has_address(before)) {
         proxy_reconcile_address(&proxy->store, before, proxy->address);
     }
@@ -92,6 +102,7 @@ static void check_judge(struct proxy_presence *presence, const struct proxy_answ
 
     if (store->is_by_address && strcmp(source, proxy->address) != 0) {
         proxy_reconcile_doubt(store, rk_wall_ms()); /* the new address is another host */
+        store->was_address_undrained = false;
     }
     (void)snprintf(proxy->address, sizeof(proxy->address), "%s", source);
     (void)snprintf(place, sizeof(place), "%s via %s, ", answer->local_address, proxy->address);
@@ -107,8 +118,9 @@ static void check_judge(struct proxy_presence *presence, const struct proxy_answ
                (now_ms < presence->claim_due_ms || presence->has_claimed)) {
         name_use(presence, host, now_ms);
     } else {
-        const bool is_own = *host == '\0' || strcmp(host, source) == 0 || proxy_has_address(host);
-        step_send(presence, step, is_own ? NULL : host);
+        /* A machine that returns to its own name and address succeeds nobody. One of its containers may have moved the host. */
+        const bool is_back = !store->is_by_address && strcmp(store->source, source) == 0;
+        step_send(presence, step, !is_back && is_foreign(proxy, host) ? host : NULL);
     }
     if (store->holds_name) {
         presence->read_due_ms = now_ms + READ_MS;

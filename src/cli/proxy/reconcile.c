@@ -238,9 +238,6 @@ bool proxy_reconcile_record(struct proxy_store *store, struct proxy_entry *entry
     }
     const bool is_stored = proxy_store_put(store, entry);
     proxy_reconcile_tokens_prune(store);
-    if (store->is_by_address && is_removal) { /* it may have ended the machine's maintenance */
-        instances_move_to_address(store, now_ms);
-    }
     return is_stored || is_removal;
 }
 
@@ -318,6 +315,7 @@ void proxy_reconcile_address(struct proxy_store *store, const char *before, cons
 void proxy_reconcile_name_lost(struct proxy_store *store, uint64_t now_ms)
 {
     store->is_by_address = store->is_round_outdated = true;
+    store->was_address_undrained = false;
     store->sending = NULL;
     instances_move_to_address(store, now_ms);
 }
@@ -415,6 +413,9 @@ const struct proxy_entry *proxy_reconcile_next(struct proxy_store *store, uint64
     enum rank best = RANK_NONE;
 
     store->sending = NULL;
+    if (store->is_by_address) { /* the machine's maintenance may have ended or run out */
+        instances_move_to_address(store, now_ms);
+    }
     for (uint32_t i = 0; i < store->count; i++) {
         struct proxy_entry *entry = store->at[i];
         const enum rank rank = rank_of(store, entry, now_ms);

@@ -101,7 +101,8 @@ static void round_begin(struct proxy_repair *repair, uint64_t now_ms)
 {
     struct proxy_store *store = &repair->proxy->store;
 
-    if (store->count == 0) { /* there is nothing to lose */
+    /* There is nothing to lose. But the host of the address must be seen before anybody drains this machine there. */
+    if (store->count == 0 && !store->is_by_address) {
         store->contact_ms = rk_wall_ms();
         store->contact_cluster_ms = 0;
         round_end(repair, true, now_ms + ROUND_MS);

@@ -43,6 +43,7 @@ class Machine:
         home = self.run(lambda: os.readlink("/proc/thread-self").rsplit("/", 1)[1])
         shell(f"ip link add m{number} up master switch type veth peer name eth0 netns {home}")
         self.run(shell, f"ip link set eth0 up && ip address add 10.0.0.{number}/24 dev eth0")
+        self.file = Path(world.folder, f"{state}.registrations")
         flags = ["--node", "m", "--members-file", f"{world.folder}/{state}"]
         self.proxy = self.run(Proxy, RAFTKV, world.folder, [world.node.client], flags)
         world.callback(self.proxy.kill)
@@ -61,6 +62,10 @@ class Machine:
 
     def register(self, name: str, **fields: object) -> None:
         self.put("agent/service/register", {"Name": "web", "ID": name} | fields)
+
+    def wait_until_stored(self) -> None:
+        wait_for("the address in the file",
+                 lambda: self.file.exists() and '"source":"10.' in self.file.read_text())
 
     def name(self) -> str:
         return (self.run(self.proxy.json, "/v1/agent/self") or {"Config": {}})["Config"].get("NodeName")
@@ -133,6 +138,31 @@ def test_checks_follow_a_move_that_another_registration_has_made_first() -> None
         world.wait_for()
         machine.start()
         world.wait_for("a on m at 10.0.0.21")
+
+
+def test_the_holder_moves_its_host_back_from_another_machine() -> None:
+    with World() as world:
+        machine = Machine(world, 20, "state").start()
+        machine.register("a")
+        machine.wait_until_stored()
+        machine.proxy.pause()
+        Machine(world, 21, "other").run(world.put, "agent/service/register?node=m", {"Name": "db"})
+        same(world.offered(), ["a on m at 10.0.0.21"])
+        machine.proxy.resume()
+        world.wait_for("a on m at 10.0.0.20")
+
+
+def test_a_proxy_that_returns_hides_no_instance_of_its_containers() -> None:
+    with World() as world:
+        machine = Machine(world, 20, "state").start()
+        machine.wait_until_stored()
+        machine.proxy.kill()
+        world.put("agent/check/deregister/_raftkv_proxy?node=m")
+        Machine(world, 21, "container").run(world.put, "agent/service/register?node=m",
+                                            {"Name": "web", "Address": "10.0.0.21"})
+        machine.start()
+        wait_for("the claim", lambda: "_raftkv_proxy" in world.node.json("/v1/agent/checks?node=m"))
+        same(world.offered(), ["web on m at 10.0.0.21"])
 
 
 def test_machines_that_start_together_do_not_share_a_name() -> None:

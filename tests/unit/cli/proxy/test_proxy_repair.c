@@ -478,6 +478,32 @@ START_TEST(drained_machine_registers_nothing_under_its_address)
 }
 END_TEST
 
+START_TEST(machine_without_its_name_registers_when_its_drain_runs_out)
+{
+    three_register();
+    record(proxy_maintenance_new("", "", "25s", w.now_ms), "");
+    proxy_reconcile_name_lost(&w.store, w.now_ms);
+    memset(w.catalog, 0, sizeof(w.catalog));
+    ck_assert_str_eq(rounds(12), "");
+    ck_assert_str_eq(rounds(1), "+0 +1 +2 ");
+}
+END_TEST
+
+/* An operator drains the host of the address before this machine uses it, or afterwards. */
+START_TEST(drain_moves_to_the_name_unless_an_earlier_machine_left_it_at_the_address)
+{
+    w.is_machine_drained = _i == 0;
+    proxy_reconcile_name_lost(&w.store, w.now_ms);
+    rounds(1);
+    w.is_machine_drained = true;
+    client_register(0);
+    rounds(2);
+    proxy_reconcile_name_gained(&w.store, true, w.now_ms);
+    w.is_machine_drained = false;
+    ck_assert_str_eq(rounds(2), _i == 0 ? ">0 x0 " : ">m >0 x0 ");
+}
+END_TEST
+
 START_TEST(deregistration_under_the_address_is_repeated_under_the_name)
 {
     three_register();
@@ -633,6 +659,9 @@ TEST_SUITE(proxy_repair)
         tcase, registrations_follow_the_name_and_only_a_successor_inherits_its_maintenance, 0, 2);
     tcase_add_test(tcase, deregistration_during_a_move_removes_the_copy_too);
     tcase_add_test(tcase, drained_machine_registers_nothing_under_its_address);
+    tcase_add_test(tcase, machine_without_its_name_registers_when_its_drain_runs_out);
+    tcase_add_loop_test(
+        tcase, drain_moves_to_the_name_unless_an_earlier_machine_left_it_at_the_address, 0, 2);
     tcase_add_loop_test(tcase, deregistration_under_the_address_is_repeated_under_the_name, 0, 3);
     tcase_add_test(tcase, refused_registration_backs_off_and_ends_with_its_token);
     tcase_add_test(tcase, file_of_0_7_0_is_loaded);
