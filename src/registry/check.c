@@ -40,6 +40,13 @@ bool registry_check_is_declined(const struct registry_record *check)
            has(check, REGISTRY_CHECK_OS_SERVICE);
 }
 
+bool registry_check_has_unexpired_ttl(const struct registry_record *check)
+{
+    return registry_number(check, REGISTRY_CHECK_TTL) != 0 &&
+           !rk_bytes_has_prefix(registry_text(check, REGISTRY_CHECK_OUTPUT),
+                                REGISTRY_BYTES(REGISTRY_TTL_EXPIRED_TEXT));
+}
+
 bool registry_check_is_maintenance(const struct registry_item *check)
 {
     return rk_bytes_has_prefix(check->id, REGISTRY_BYTES(REGISTRY_NODE_MAINTENANCE)) ||

@@ -21,6 +21,10 @@
 /* Begins the output of a check that its member declined to run. */
 #define REGISTRY_NOT_RUN_TEXT "This check is not run: "
 
+/* A TTL update shows for one TTL that its host is alive, but no longer than this, so that a daily job cannot hide a dead
+ * host for a day. */
+enum { REGISTRY_HOST_EVIDENCE_MS_MAX = 60 * 1000 };
+
 /* Converts a string literal to rk_bytes. */
 #define REGISTRY_BYTES(text) \
     ((struct rk_bytes){.data = (const uint8_t *)(text), .size = sizeof(text) - 1})
@@ -34,6 +38,8 @@ bool registry_check_is_script(const struct registry_record *check);
 /* Whether RaftKV declines to run the check because of its type, its target or an invalid definition. Its status then
  * says nothing about the instance. Displacement depends on this result, so a change needs a new feature level. */
 bool registry_check_is_declined(const struct registry_record *check);
+/* Whether the check has a TTL that has not expired. Its status may be critical. */
+bool registry_check_has_unexpired_ttl(const struct registry_record *check);
 bool registry_check_is_maintenance(const struct registry_item *check);
 /* Returns true for the serfHealth check that the registry creates for a non-member host; its origin is the
  * host's address. A client's own check with that ID does not qualify. */

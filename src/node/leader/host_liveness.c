@@ -58,7 +58,8 @@ static bool is_contradicted(const struct host_liveness *liveness,
     }
     const bool was_revived = rk_bytes_has_prefix(registry_text(&item.record, REGISTRY_CHECK_OUTPUT),
                                                  REGISTRY_BYTES(REVIVED_TEXT));
-    const uint64_t limit_ms = was_revived ? HOST_LIVENESS_REVIVED_MS_MAX : HOST_LIVENESS_MS_MAX;
+    const uint64_t limit_ms =
+        was_revived ? HOST_LIVENESS_REVIVED_MS_MAX : REGISTRY_HOST_EVIDENCE_MS_MAX;
     registry_walk_all(&walk, liveness->root, REGISTRY_CHECK, report->node);
     while (registry_walk_next(&walk, &item)) {
         if (is_recently_updated(liveness, &item, limit_ms)) {

@@ -11,9 +11,8 @@
 
 #include "node/leader/check_timers.h"
 
-/* A TTL update proves its host alive for one TTL, up to these limits, so that a daily job cannot hide a
- * dead host for a day. The second limit applies once an update has made a critical serfHealth pass. */
-enum { HOST_LIVENESS_MS_MAX = 60 * 1000, HOST_LIVENESS_REVIVED_MS_MAX = 60 * 60 * 1000 };
+/* Replaces REGISTRY_HOST_EVIDENCE_MS_MAX once an update has made a critical serfHealth pass. */
+enum { HOST_LIVENESS_REVIVED_MS_MAX = 60 * 60 * 1000 };
 
 /* The leader's view of TTL checks; all borrowed. */
 struct host_liveness {

@@ -94,7 +94,7 @@ END_TEST
 START_TEST(long_ttl_counts_for_a_minute_or_an_hour_once_the_probes_proved_wrong)
 {
     enroll_remote(TTL("24h"));
-    pass_ms(HOST_LIVENESS_MS_MAX);
+    pass_ms(REGISTRY_HOST_EVIDENCE_MS_MAX);
     ck_assert(!report_silence());
     pass_ms(1);
     ck_assert(report_silence());

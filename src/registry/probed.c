@@ -1,0 +1,124 @@
+#include "registry/probed.h"
+
+#include "base/array.h"
+#include "base/ascii.h"
+
+/* Removes everything up to the first `mark` from `text`, and returns what preceded the mark. Takes all if there is none. */
+static struct rk_bytes take_until(struct rk_bytes *text, struct rk_bytes mark)
+{
+    const uint8_t *at =
+        text->size > 0 ? memmem(text->data, text->size, mark.data, mark.size) : NULL;
+    const struct rk_bytes taken = {text->data,
+                                   at != NULL ? (uint32_t)(at - text->data) : text->size};
+
+    *text = at != NULL ? (struct rk_bytes){at + mark.size, text->size - taken.size - mark.size}
+                       : REGISTRY_BYTES("");
+    return taken;
+}
+
+static bool contains(struct rk_bytes text, struct rk_bytes part)
+{
+    const uint32_t size = text.size;
+
+    return take_until(&text, part).size < size;
+}
+
+bool registry_hosts_equal(struct rk_bytes a, struct rk_bytes b)
+{
+    uint32_t i = 0;
+
+    while (a.size == b.size && i < a.size &&
+           rk_ascii_lower(a.data[i]) == rk_ascii_lower(b.data[i])) {
+        i++;
+    }
+    return a.size == b.size && i == a.size;
+}
+
+bool registry_host_is_local(struct rk_bytes host)
+{
+    static const char *const names[] = {"localhost", "::1", "::", "0.0.0.0"};
+    bool is_local = rk_bytes_has_prefix(host, REGISTRY_BYTES("127."));
+
+    for (size_t i = 0; i < RK_COUNT_OF(names); i++) {
+        is_local = is_local || registry_hosts_equal(host, rk_bytes_of(names[i]));
+    }
+    return is_local;
+}
+
+bool registry_host_has_address(const struct registry_item *check, struct rk_bytes address)
+{
+    return address.size == 0 || registry_host_is_local(address) ||
+           registry_hosts_equal(address, registry_text(&check->record, REGISTRY_CHECK_ORIGIN)) ||
+           registry_hosts_equal(address, check->node);
+}
+
+bool registry_target_read(const struct registry_record *check, struct registry_target *ret)
+{
+    const uint8_t tag = registry_text(check, REGISTRY_CHECK_GRPC).size > 0   ? REGISTRY_CHECK_GRPC
+                        : registry_text(check, REGISTRY_CHECK_HTTP).size > 0 ? REGISTRY_CHECK_HTTP
+                                                                             : REGISTRY_CHECK_TCP;
+    struct rk_bytes rest = registry_text(check, tag);
+    struct rk_bytes port = take_until(&rest, REGISTRY_BYTES("/"));
+    const bool is_https = registry_hosts_equal(port, REGISTRY_BYTES("https:"));
+
+    *ret = (struct registry_target){.tag = tag};
+    if (is_https || registry_hosts_equal(port, REGISTRY_BYTES("http:"))) {
+        ret->port = is_https ? 443 : 80;
+        (void)take_until(&rest, REGISTRY_BYTES("/"));
+        port = take_until(&rest, REGISTRY_BYTES("/"));
+    }
+    if (contains(port, REGISTRY_BYTES("@"))) {
+        (void)take_until(&port, REGISTRY_BYTES("@"));
+    }
+    if (rk_bytes_has_prefix(port, REGISTRY_BYTES("["))) {
+        (void)take_until(&port, REGISTRY_BYTES("["));
+        ret->host = take_until(&port, REGISTRY_BYTES("]"));
+        (void)take_until(&port, REGISTRY_BYTES(":"));
+    } else {
+        ret->host = take_until(&port, REGISTRY_BYTES(":"));
+    }
+    for (uint32_t i = 0; i < port.size && port.data[i] >= '0' && port.data[i] <= '9'; i++) {
+        ret->port = (i > 0 ? ret->port * 10 : 0) + (uint32_t)(port.data[i] - '0');
+    }
+    ret->path = rest;
+    return registry_text(check, tag).size > 0;
+}
+
+/* An output is "KIND VERB TARGET: RESULT". Only a result that begins with an HTTP status or an RPC error can quote the
+ * service's own text. */
+enum registry_cause registry_cause_of_output(struct rk_bytes output)
+{
+    (void)take_until(&output, REGISTRY_BYTES(": "));
+    if (rk_bytes_has_prefix(output, REGISTRY_BYTES("503")) ||
+        rk_bytes_has_prefix(output, REGISTRY_BYTES("serving status: NOT_SERVING"))) {
+        return REGISTRY_CAUSE_STANDBY;
+    }
+    return rk_bytes_has_prefix(output, REGISTRY_BYTES("connection refused"))
+               ? REGISTRY_CAUSE_REFUSED
+               : REGISTRY_CAUSE_OTHER;
+}
+
+enum registry_cause registry_check_cause(const struct registry_item *check)
+{
+    return registry_check_status(check) == REGISTRY_CRITICAL &&
+                   registry_check_connects(&check->record) &&
+                   registry_number(&check->record, REGISTRY_CHECK_TTL) == 0
+               ? registry_cause_of_output(registry_text(&check->record, REGISTRY_CHECK_OUTPUT))
+               : REGISTRY_CAUSE_OTHER;
+}
+
+bool registry_instance_has_cause(const struct registry_root *root,
+                                 const struct registry_item *check, enum registry_cause cause)
+{
+    const struct rk_bytes id = registry_text(&check->record, REGISTRY_CHECK_SERVICE_ID);
+    struct registry_walk walk;
+    struct registry_item other;
+
+    registry_walk_checks(&walk, root, check->node, id);
+    while (id.size > 0 && registry_walk_next(&walk, &other)) {
+        if (registry_check_cause(&other) == cause) {
+            return true;
+        }
+    }
+    return false;
+}

@@ -1,0 +1,42 @@
+/* probed.h -- reads the target of an HTTP, TCP or gRPC check, and the cause of its last failure.
+ *
+ * Displacement depends on these results, so a change needs a new feature level.
+ *
+ * Thread: any thread that holds the root. */
+#ifndef RK_REGISTRY_PROBED_H
+#define RK_REGISTRY_PROBED_H
+
+#include "registry/check.h"
+
+/* The texts point into the record. */
+struct registry_target {
+    uint8_t tag;          /* REGISTRY_CHECK_HTTP, REGISTRY_CHECK_TCP or REGISTRY_CHECK_GRPC */
+    struct rk_bytes host; /* without brackets; empty if the target is only a path */
+    uint32_t port;        /* 0: neither given nor implied by the scheme */
+    struct rk_bytes path; /* after the first slash, with the query; or the gRPC service */
+};
+
+/* Returns false if the check connects nowhere. The target is not validated. */
+bool registry_target_read(const struct registry_record *check, struct registry_target *ret);
+/* Whether a target with this host stands for the instance's own machine, as `localhost` does. */
+bool registry_host_is_local(struct rk_bytes host);
+/* Compares host names or addresses without regard to case. */
+bool registry_hosts_equal(struct rk_bytes a, struct rk_bytes b);
+
+/* Whether an instance with this Address, which may be empty, is known to run on the host whose serfHealth is `check`. */
+bool registry_host_has_address(const struct registry_item *check, struct rk_bytes address);
+
+enum registry_cause {
+    REGISTRY_CAUSE_OTHER,   /* also if the check is not critical, or is not probed */
+    REGISTRY_CAUSE_REFUSED, /* the machine is up, and the port is closed */
+    REGISTRY_CAUSE_STANDBY, /* a running program answers 503 or NOT_SERVING */
+};
+
+/* Classifies an output of the prober. */
+enum registry_cause registry_cause_of_output(struct rk_bytes output);
+enum registry_cause registry_check_cause(const struct registry_item *check);
+/* Whether any check of the instance that `check` belongs to fails for this cause. False for a node's check. */
+bool registry_instance_has_cause(const struct registry_root *root,
+                                 const struct registry_item *check, enum registry_cause cause);
+
+#endif
