@@ -27,7 +27,8 @@ enum {
     RK_ADDRESS_SIZE_MAX = 261,  /* host:port; a DNS name is at most 253 bytes */
     RK_PROTOCOL_VERSION = 1,    /* version of the peer messages */
     RK_FEATURE_LEVEL_FIRST = 1, /* initial level; see statemachine/feature.h */
-    RK_FEATURE_LEVEL_MAX = 12,  /* highest level that this version supports */
+    RK_FEATURE_LEVEL_NEW = 12,  /* the level of a new cluster */
+    RK_FEATURE_LEVEL_MAX = 13,  /* highest level that this version supports */
 };
 
 /* Every accepted write must fit in an append, or it would block replication. */

@@ -88,11 +88,11 @@ static void set_reason(struct node_feature *feature, const struct member *member
 }
 
 /* The levels above SM_VERSIONS_LEVEL improve the rules of key history, so history uses the highest level that all
- * members support. */
+ * members support, up to that of a new cluster. */
 static uint32_t best_versions_level(const struct node_context *context,
                                     const struct node_peers *peers)
 {
-    uint32_t level = RK_FEATURE_LEVEL_MAX;
+    uint32_t level = RK_FEATURE_LEVEL_NEW;
 
     while (level > SM_VERSIONS_LEVEL &&
            feature_support(context, peers, level) != FEATURE_SUPPORTED) {
@@ -135,12 +135,15 @@ static bool is_freeze_of_client(struct rk_bytes command)
            command_inner_type(command) == SM_COMMAND_APP_FREEZE;
 }
 
-static bool displaces_live_instance(const struct sm *sm, struct rk_bytes command)
+/* The level that keeps a registration from displacing a live instance, or 0. */
+static uint32_t sparing_level(const struct sm *sm, struct rk_bytes command)
 {
     const uint8_t type = command_inner_type(command);
 
-    return (type == SM_COMMAND_REGISTER_DISPLACING || type == SM_COMMAND_CATALOG_REGISTER) &&
-           sm_displace_hits_live(sm, command);
+    return type == SM_COMMAND_REGISTER_DISPLACING || type == SM_COMMAND_CATALOG_REGISTER ||
+                   type == SM_COMMAND_APP_HEARTBEAT
+               ? sm_displace_level(sm, command)
+               : 0;
 }
 
 /* Until half of the idempotency keys are in use, it matters more that the cluster can be downgraded. */
@@ -171,11 +174,10 @@ static uint32_t wanted_level(const struct node_context *context, const struct no
         }
         return best;
     }
-    if (displaces_live_instance(context->sm, command) &&
-        feature_support(context, peers, SM_GUARANTEES_LEVEL) == FEATURE_SUPPORTED) {
-        return SM_GUARANTEES_LEVEL;
-    }
-    return level;
+    const uint32_t sparing = sparing_level(context->sm, command);
+    return sparing > level && feature_support(context, peers, sparing) == FEATURE_SUPPORTED
+               ? sparing
+               : level;
 }
 
 /* Chooses the cluster's next level for a command that needs `level`. 0: it is too early to choose. */
@@ -232,6 +234,19 @@ static void remove_annotation(struct rk_buf *frame)
     rk_frame_end(frame, 0);
 }
 
+static bool downgrade(struct rk_buf *frame, uint32_t level)
+{
+    const struct rk_bytes command = rk_frame_body(rk_buf_bytes(frame));
+
+    if (!feature_command_downgrade(frame->data + (command.data - frame->data), command.size,
+                                   level)) {
+        return false;
+    }
+    frame->size -= RK_FRAME_CHECK_SIZE;
+    rk_frame_end(frame, 0);
+    return true;
+}
+
 void feature_fall_back(const struct node_context *context, const struct node_peers *peers,
                        struct rk_buf *frame)
 {
@@ -239,7 +254,14 @@ void feature_fall_back(const struct node_context *context, const struct node_pee
     const uint32_t cluster_level = sm_feature_level(context->sm);
     uint32_t member_level = 0;
 
-    if (cluster_level >= RK_FEATURE_LEVEL_MAX ||
+    /* While a member is down or too old, displacing nothing is better than displacing a standby. */
+    if (context->view.role == RAFT_LEADER &&
+        command_inner_type(command) == SM_COMMAND_REGISTER_DISPLACING &&
+        feature_support(context, peers, SM_ROLES_LEVEL) != FEATURE_SUPPORTED &&
+        sm_displace_level(context->sm, command) == SM_ROLES_LEVEL) {
+        (void)downgrade(frame, RK_FEATURE_LEVEL_FIRST);
+    }
+    if (cluster_level >= RK_FEATURE_LEVEL_NEW ||
         (cluster_level >= SM_EVIDENCE_LEVEL &&
          command_inner_type(command) != SM_COMMAND_REGISTER_KEPT)) {
         return; /* the usual case: no other command of a higher level has a fallback */
@@ -259,10 +281,7 @@ void feature_fall_back(const struct node_context *context, const struct node_pee
     const bool is_readable = context->view.role == RAFT_LEADER
                                  ? find_behind(context, peers, level, &member_level) == NULL
                                  : level <= reported_level(peers, context->view.leader);
-    if (!is_readable && feature_command_downgrade(frame->data + (command.data - frame->data),
-                                                  command.size, cluster_level)) {
-        frame->size -= RK_FRAME_CHECK_SIZE;
-        rk_frame_end(frame, 0);
+    if (!is_readable && downgrade(frame, cluster_level)) {
         feature_fall_back(context, peers, frame); /* the older type may have a fallback too */
     }
 }

@@ -2,6 +2,7 @@
 
 #include "registry/check.h"
 #include "registry/endpoint.h"
+#include "registry/probed.h"
 #include "registry/sidecar.h"
 #include "statemachine/access/authorize.h"
 #include "statemachine/apps/apps.h"
@@ -71,23 +72,111 @@ static bool has_unexpired_ttl(const struct registry_root *root, struct rk_bytes 
 
     registry_walk_checks(&walk, root, node, id);
     while (registry_walk_next(&walk, &check)) {
-        if (registry_number(&check.record, REGISTRY_CHECK_TTL) != 0 &&
-            !rk_bytes_has_prefix(registry_text(&check.record, REGISTRY_CHECK_OUTPUT),
-                                 REGISTRY_BYTES(REGISTRY_TTL_EXPIRED_TEXT))) {
+        if (registry_check_has_unexpired_ttl(&check.record)) {
             return true;
         }
     }
     return false;
 }
 
+/* The address of a catalog node, which the registration may be about to create. */
+static struct rk_bytes node_address(const struct registry_root *root,
+                                    const struct registry_registration *it, struct rk_bytes name)
+{
+    struct registry_item node;
+
+    return registry_get(root, REGISTRY_NODE, name, REGISTRY_BYTES(""), &node) ||
+                   registry_record_read(REGISTRY_NODE, it->node_record, &node.record)
+               ? registry_text(&node.record, REGISTRY_NODE_ADDRESS)
+               : REGISTRY_BYTES("");
+}
+
+/* Reads a check's target, and fills in what `localhost` or a bare path stands for, as the prober does. */
+static bool target_resolve(const struct registry_record *check,
+                           const struct registry_record *service, struct rk_bytes of_node,
+                           struct registry_target *ret)
+{
+    const struct rk_bytes own = registry_text(service, REGISTRY_SERVICE_ADDRESS);
+    const bool connects = registry_target_read(check, ret);
+
+    if (ret->host.size == 0) {
+        ret->host = own;
+        ret->port =
+            ret->port != 0 ? ret->port : (uint32_t)registry_number(service, REGISTRY_SERVICE_PORT);
+    }
+    if (ret->host.size == 0 || registry_host_is_local(ret->host)) {
+        const bool is_origin =
+            own.size > 0 && rk_bytes_compare(own, registry_text(check, REGISTRY_CHECK_ORIGIN)) == 0;
+        ret->host = is_origin ? own : of_node;
+    }
+    return connects;
+}
+
+static bool has_target(const struct registry_root *root, const struct registry_registration *it,
+                       const struct registry_target *wanted)
+{
+    struct registry_record service;
+    struct registry_record check;
+    struct registry_target target;
+    struct rk_bytes record;
+    struct rk_bytes id;
+    bool is_found = false;
+
+    for (struct rk_bytes rest = it->checks;
+         !is_found && registry_check_next(&rest, &id, &record);) {
+        is_found = registry_record_read(REGISTRY_SERVICE, it->service_record, &service) &&
+                   registry_record_read(REGISTRY_CHECK, record, &check) &&
+                   target_resolve(&check, &service, node_address(root, it, it->node), &target) &&
+                   target.tag == wanted->tag && target.port == wanted->port &&
+                   registry_hosts_equal(target.host, wanted->host) &&
+                   rk_bytes_compare(target.path, wanted->path) == 0;
+    }
+    return is_found;
+}
+
+/* Whether the instance is another role of a running server, such as the "primary" of a standby database. If the
+ * registration checks the same target, the answer comes from a successor that is warming up. */
+static bool is_other_role(const struct registry_root *root, const struct registry_registration *it,
+                          struct rk_bytes node, struct rk_bytes id)
+{
+    struct registry_item instance;
+    struct registry_item check;
+    struct registry_target target;
+    struct registry_walk walk;
+
+    registry_walk_checks(&walk, root, node, id);
+    while (registry_walk_next(&walk, &check)) {
+        if (registry_check_cause(&check) == REGISTRY_CAUSE_STANDBY &&
+            registry_get(root, REGISTRY_SERVICE, node, id, &instance) &&
+            target_resolve(&check.record, &instance.record, node_address(root, it, node),
+                           &target) &&
+            !has_target(root, it, &target)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The feature level from which the registration leaves this failed instance alone, or 0. */
+static uint32_t sparing_level(const struct registry_root *root,
+                              const struct registry_registration *it, struct rk_bytes node,
+                              struct rk_bytes id)
+{
+    if (has_unexpired_ttl(root, node, id)) {
+        return SM_GUARANTEES_LEVEL;
+    }
+    return is_other_role(root, it, node, id) ? SM_ROLES_LEVEL : 0;
+}
+
 static bool instance_remove(struct sm *sm, raft_index index, const struct registry_registration *it,
-                            struct rk_bytes node, struct rk_bytes id)
+                            bool is_for_sidecar, struct rk_bytes node, struct rk_bytes id)
 {
     const struct registry_root root = sm_registry(sm);
+    const struct registry_registration own = is_for_sidecar ? registry_sidecar_of(it) : *it;
+    const uint32_t level = sparing_level(&root, &own, node, id);
     struct registry_item sidecar;
 
-    if (is_registered_by(it, node, id) ||
-        (sm->feature_level >= SM_GUARANTEES_LEVEL && has_unexpired_ttl(&root, node, id)) ||
+    if (is_registered_by(it, node, id) || (level != 0 && sm->feature_level >= level) ||
         !is_authorized(sm, node, id)) {
         return false;
     }
@@ -143,7 +232,8 @@ void sm_displace(struct sm *sm, raft_index index, const struct registry_registra
     struct rk_bytes rest = rk_buf_bytes(&found);
     sm->apps.is_removing_failed = true;
     while (registry_part_take(&rest, &node) && registry_part_take(&rest, &id)) {
-        if (instance_remove(sm, index, it, node, id)) {
+        if (instance_remove(sm, index, it, rk_bytes_compare(new_id, it->service_id) != 0, node,
+                            id)) {
             is_host_reused = is_host_reused || rk_bytes_compare(node, it->node) == 0;
             rk_buf_append(ret_displaced, node.data, node.size);
             rk_buf_append_byte(ret_displaced, 0);
@@ -157,7 +247,7 @@ void sm_displace(struct sm *sm, raft_index index, const struct registry_registra
     }
 }
 
-static bool would_displace_live(const struct sm *sm, const struct registry_registration *it)
+static uint32_t registration_level(const struct sm *sm, const struct registry_registration *it)
 {
     const struct registry_root root = sm_registry(sm);
     struct registry_item instance = {.node = it->node, .id = it->service_id};
@@ -166,35 +256,40 @@ static bool would_displace_live(const struct sm *sm, const struct registry_regis
     struct rk_buf found;
     struct rk_bytes node;
     struct rk_bytes id;
-    bool is_live = false;
+    uint32_t level = 0;
 
     if (!sm_displace_is_new(sm, it) ||
         !registry_record_read(REGISTRY_SERVICE, it->service_record, &instance.record)) {
-        return false;
+        return 0;
     }
     if (address->size == 0 &&
-        !registry_get(&root, REGISTRY_NODE, it->node, REGISTRY_BYTES(""), &host) &&
-        registry_record_read(REGISTRY_NODE, it->node_record, &host.record)) {
-        *address = registry_text(&host.record, REGISTRY_NODE_ADDRESS);
+        !registry_get(&root, REGISTRY_NODE, it->node, REGISTRY_BYTES(""), &host)) {
+        *address = node_address(&root, it, it->node);
     }
     rk_buf_init(&found, FOUND_SIZE_MAX);
     registry_endpoint_find_failed(&root, UINT64_MAX, &instance, true, &found);
     struct rk_bytes rest = rk_buf_bytes(&found);
-    while (!is_live && registry_part_take(&rest, &node) && registry_part_take(&rest, &id)) {
-        is_live = !is_registered_by(it, node, id) && has_unexpired_ttl(&root, node, id);
+    while (registry_part_take(&rest, &node) && registry_part_take(&rest, &id)) {
+        const uint32_t own =
+            is_registered_by(it, node, id) ? 0 : sparing_level(&root, it, node, id);
+        level = own > level ? own : level;
     }
     rk_buf_done(&found);
-    return is_live;
+    return level;
 }
 
-bool sm_displace_hits_live(const struct sm *sm, struct rk_bytes command)
+uint32_t sm_displace_level(const struct sm *sm, struct rk_bytes command)
 {
-    const struct rk_bytes inner = sm_command_unguarded(command);
     struct sm_command decoded;
 
-    if (sm->feature_level >= SM_GUARANTEES_LEVEL || sm_command_decode(inner, &decoded) != RK_OK) {
-        return false;
+    if (sm->feature_level >= SM_ROLES_LEVEL ||
+        sm_command_decode(sm_command_unguarded(command), &decoded) != RK_OK) {
+        return 0;
     }
-    return decoded.type == SM_COMMAND_ONCE ? sm_displace_hits_live(sm, decoded.once.command)
-                                           : would_displace_live(sm, &decoded.registration);
+    if (decoded.type == SM_COMMAND_APP_HEARTBEAT) {
+        const struct rk_bytes inner = decoded.heartbeat.registration;
+        return inner.size > 0 ? sm_displace_level(sm, inner) : 0;
+    }
+    return decoded.type == SM_COMMAND_ONCE ? sm_displace_level(sm, decoded.once.command)
+                                           : registration_level(sm, &decoded.registration);
 }

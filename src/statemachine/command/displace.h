@@ -10,13 +10,16 @@
 #include "registry/registry.h"
 #include "statemachine/sm.h"
 
+enum { SM_ROLES_LEVEL = 13 }; /* a standby is not displaced by another role of its server */
+
 /* Call before a registration is applied. Returns true if its instance is new, or changes its name, address or port. */
 bool sm_displace_is_new(const struct sm *sm, const struct registry_registration *it);
 /* Call afterwards. Deregisters the failed instances at the address and port of `new_id` that sm->caller is allowed to
  * deregister. Appends the node name and the ID of each, both followed by a NUL. */
 void sm_displace(struct sm *sm, raft_index index, const struct registry_registration *it,
                  struct rk_bytes new_id, struct rk_buf *ret_displaced);
-/* Whether `command`, an encoded registration, would displace an instance that feature level 10 keeps. */
-bool sm_displace_hits_live(const struct sm *sm, struct rk_bytes command);
+/* Returns the feature level from which `command`, an encoded registration or heartbeat, spares the live instances at its
+ * address and port. Returns 0 if there are none, or if the cluster has every such level. */
+uint32_t sm_displace_level(const struct sm *sm, struct rk_bytes command);
 
 #endif

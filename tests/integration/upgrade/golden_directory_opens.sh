@@ -1,5 +1,5 @@
 #!/bin/bash
-# Data directories whose logs have every command of feature levels 5 to 12 still open, and replay to the same state.
+# Data directories whose logs have every command of feature levels 5 to 13 still open, and replay to the same state.
 # So does one in database format 3.
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
@@ -214,6 +214,11 @@ for name in in-snapshot in-log; do
         has_field "apps/timeline/doubt-$name?expanded" '.Events[-1].Instances[0].ID' "\"doubt-$name-b\""
 done
 expect_field apps/freezes 'map(.Message)' '["second","second"]'
+node_stop 1
+
+# One role of a server has survived the other's registration, and one was displaced by its successor.
+directory_open level-13
+expect_field catalog/service/db 'map(.ServiceID)' '["standby","successor"]'
 node_stop 1
 
 # Each row of this log has several entries, and the base of the log is in the middle of a row.
