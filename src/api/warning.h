@@ -22,7 +22,7 @@
 enum { WARNINGS_SIZE_MAX = 500 }; /* size of the header value */
 
 /* Adds a warning, unless the call already has it. `text` is printable ASCII without ';', and contains no value from
- * the request. If the header is full, it ends with a note that warnings were omitted. */
+ * the request that could be a secret. If the header is full, it ends with a note that warnings were omitted. */
 void warning_add(struct api_call *call, const char *text);
 
 /* Adds `parameter "NAME" is ignored`. `name` may be any text from the request. */

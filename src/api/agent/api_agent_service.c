@@ -98,9 +98,8 @@ static enum api_action service_register_begin(struct api_call *call, const struc
 void agent_registered_finish(struct api_call *call, const struct sm_result *result,
                              struct http_response *response)
 {
-    (void)call;
     if (result->accepted) {
-        registration_log(result);
+        registration_report(call, result);
         http_response_header_u64(response, "X-Consul-Index", result->index);
     } else {
         registration_refused(result, response);

@@ -259,7 +259,7 @@ static void write_finish(struct api_call *call, const struct sm_result *result,
     if (result->reason == SM_KEY_MISSING) {
         app_answer_error(call, response, 404, "does not exist");
     } else if (result->reason == SM_DONE && call->waits_after_write) {
-        registration_log(result);
+        registration_report(call, result);
     } else if (result->reason != SM_DONE && conflicts[result->reason] == NULL) {
         registration_refused(result, response);
     } else {

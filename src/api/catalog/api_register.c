@@ -200,7 +200,7 @@ static void register_finish(struct api_call *call, const struct sm_result *resul
                             struct http_response *response)
 {
     if (result->accepted) {
-        registration_log(result);
+        registration_report(call, result);
         true_finish(call, result, response);
     } else {
         registration_refused(result, response);

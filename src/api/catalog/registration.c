@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "api/access.h"
 #include "api/answer.h"
 #include "api/catalog/host.h"
 #include "api/catalog/replacement.h"
@@ -16,6 +17,7 @@
 #include "base/text/json_usage.h"
 #include "registry/check.h"
 #include "registry/ports.h"
+#include "registry/probed.h"
 
 enum { PART_SIZE_MAX = 1 << 10, COMMAND_ROOM = 512, LAST_TAG = REGISTRY_FIELDS_MAX - 1 };
 
@@ -386,25 +388,6 @@ struct sm_command registration_command(const struct registration *registration,
     return command;
 }
 
-/* Finds the host in "[SCHEME://]HOST[:PORT][/...]". */
-static bool target_parse(const struct registry_record *check, struct rk_authority *ret)
-{
-    struct rk_bytes text = registry_text(check, REGISTRY_CHECK_GRPC);
-
-    text = text.size > 0 ? text : registry_text(check, REGISTRY_CHECK_HTTP);
-    text = text.size > 0 ? text : registry_text(check, REGISTRY_CHECK_TCP);
-    if (text.size == 0) {
-        return false;
-    }
-    const uint8_t *scheme_end = memmem(text.data, text.size, "://", 3);
-    struct rk_bytes authority = {.data = scheme_end != NULL ? scheme_end + 3 : text.data};
-    while (authority.data + authority.size < text.data + text.size &&
-           strchr("/?#", authority.data[authority.size]) == NULL) {
-        authority.size++;
-    }
-    return rk_authority_parse(authority, ret);
-}
-
 /* Predicts the verdict of checks/target.h. A name cannot be resolved here, so any check-targets may cover it. */
 static bool may_be_unlisted(const struct api_call *call, const struct registration *registration,
                             struct rk_bytes host)
@@ -428,14 +411,48 @@ static void targets_warn(struct api_call *call, const struct registration *regis
     struct rk_bytes id;
     struct rk_bytes record;
     struct registry_record check;
-    struct rk_authority target;
+    struct registry_target target;
 
     while (!registration->is_of_catalog && registry_check_next(&rest, &id, &record)) {
-        if (registry_record_read(REGISTRY_CHECK, record, &check) && target_parse(&check, &target) &&
+        if (registry_record_read(REGISTRY_CHECK, record, &check) &&
+            registry_target_read(&check, &target) && target.host.size > 0 &&
             may_be_unlisted(call, registration, target.host)) {
             warning_add(
                 call, "a check stays critical unless its target has the address that this request "
                       "came from: otherwise register from the target, or add it to check-targets");
+        }
+    }
+}
+
+/* A host that runs instances of its own takes all of its instances with it when it fails (checks/host.h). */
+static void foreign_address_warn(struct api_call *call, const struct registration *registration)
+{
+    enum { INSTANCES_MAX = 64 };
+    const struct registry_root *root = &call->root->registry;
+    const struct rk_bytes id = rk_buf_bytes(&registration->service_id);
+    struct registry_item host;
+    struct registry_item other;
+    struct registry_record service;
+    struct registry_walk walk;
+
+    if (id.size == 0 || !registry_host_check_get(root, rk_buf_bytes(&registration->node), &host) ||
+        !registry_record_read(REGISTRY_SERVICE, rk_buf_bytes(&registration->service_record),
+                              &service)) {
+        return;
+    }
+    const struct rk_bytes address = registry_text(&service, REGISTRY_SERVICE_ADDRESS);
+    const bool is_own = registry_host_has_address(&host, address) ||
+                        rk_host_equal(address, rk_bytes_of(registration->origin));
+    registry_walk_all(&walk, root, REGISTRY_SERVICE, host.node);
+    for (uint32_t i = 0; i < INSTANCES_MAX && registry_walk_next(&walk, &other); i++) {
+        if (!rk_bytes_equal(other.id, id) && access_shows_service(call->access, &other) &&
+            is_own != registry_host_has_address(
+                          &host, registry_text(&other.record, REGISTRY_SERVICE_ADDRESS))) {
+            warning_add(
+                call,
+                "this host has instances at its own address and at another, and all leave lookups "
+                "when it stops: register those of another machine with ?node=NAME");
+            return;
         }
     }
 }
@@ -453,6 +470,7 @@ enum api_action registration_propose(struct api_call *call, const struct registr
         return answer_text(registration->response, 413, "Request body too large");
     }
     targets_warn(call, registration);
+    foreign_address_warn(call, registration);
     return replacement_warn(call, registration, &command) ? propose(call, &command, size)
                                                           : API_READ;
 }
@@ -471,7 +489,7 @@ static const char *string_take(struct rk_bytes *rest)
     return (const char *)begin;
 }
 
-void registration_log(const struct sm_result *result)
+void registration_report(struct api_call *call, const struct sm_result *result)
 {
     struct rk_bytes rest = rk_buf_bytes(&result->body);
     const char *node = string_take(&rest);
@@ -487,6 +505,7 @@ void registration_log(const struct sm_result *result)
     while ((node = string_take(&rest)) != NULL && (id = string_take(&rest)) != NULL) {
         rk_log(RK_LOG_INFO, "registry", "instance_displaced", RK_TEXT("node", node),
                RK_TEXT("service", id), RK_END);
+        replacement_warn_displaced(call, node, id);
     }
 }
 

@@ -73,8 +73,8 @@ struct sm_command registration_command(const struct registration *registration,
 /* Proposes the registration with the flags in `options`, or rejects it if it is too large. */
 enum api_action registration_propose(struct api_call *call, const struct registration *registration,
                                      const struct registry_registration *options);
-/* Logs the instances that an accepted registration has replaced or displaced. */
-void registration_log(const struct sm_result *result);
+/* Logs the instances that an accepted registration has replaced or displaced, and names the latter in a warning. */
+void registration_report(struct api_call *call, const struct sm_result *result);
 /* Builds the response for a registration that the state machine rejected. */
 void registration_refused(const struct sm_result *result, struct http_response *response);
 

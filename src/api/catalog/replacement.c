@@ -1,5 +1,7 @@
 #include "api/catalog/replacement.h"
 
+#include <stdio.h>
+
 #include "api/caller.h"
 #include "api/propose.h"
 #include "api/warning.h"
@@ -73,4 +75,18 @@ bool replacement_warn(struct api_call *call, const struct registration *registra
                     "give each instance its own ID");
     }
     return true;
+}
+
+void replacement_warn_displaced(struct api_call *call, const char *node, const char *id)
+{
+    char text[WARNINGS_SIZE_MAX];
+
+    (void)snprintf(text, sizeof(text),
+                   "displaced the failed instance \"%.255s\" of host \"%.128s\"", id, node);
+    for (char *at = text; *at != '\0'; at++) {
+        if (*at < ' ' || *at > '~' || *at == ';') {
+            *at = '?';
+        }
+    }
+    warning_add(call, text);
 }

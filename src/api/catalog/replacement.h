@@ -13,5 +13,7 @@
  * a fresh root. */
 bool replacement_warn(struct api_call *call, const struct registration *registration,
                       const struct sm_command *command);
+/* Names an instance that the registration has displaced. */
+void replacement_warn_displaced(struct api_call *call, const char *node, const char *id);
 
 #endif

@@ -4,6 +4,7 @@
 
 #include "registry/check.h"
 #include "registry/report.h"
+#include "statemachine/command/displace.h"
 #include "support/run.h"
 #include "support/sm_commands.h"
 #include "unit/api/api_harness.h"
@@ -49,7 +50,7 @@ static bool is_listed(const char *name_and_query)
 }
 
 /* Applies the report that a check runner sends for a failed check. */
-static void report_critical(const char *id)
+static void report_failure(const char *id, const char *output)
 {
     const struct registry_root root = sm_view(harness.sm).registry;
     struct registry_item check;
@@ -62,11 +63,16 @@ static void report_critical(const char *id)
                                                           .id = check.id,
                                                           .modify_index = check.modify_index,
                                                           .status = REGISTRY_CRITICAL,
-                                                          .output = bytes_of("timeout")});
+                                                          .output = bytes_of(output)});
     const struct sm_command command = {.type = SM_COMMAND_CHECK_REPORT,
                                        .reports = rk_buf_bytes(&items)};
     ck_assert(sm_do(harness.sm, ++harness.index, &command).accepted);
     rk_buf_done(&items);
+}
+
+static void report_critical(const char *id)
+{
+    report_failure(id, "timeout");
 }
 
 static void setup(void)
@@ -227,6 +233,90 @@ START_TEST(index_follows_a_node_and_is_emptied)
 }
 END_TEST
 
+/* --- roles of one server --- */
+
+#define CHECK(kind, target) ",\"Check\":{\"" kind "\":\"" target "\",\"Interval\":\"1s\"}"
+#define HTTP(target)        CHECK("HTTP", target)
+#define STANDBY             "HTTP GET http://localhost/: 503 Service Unavailable Output: "
+
+static void level_set(uint32_t level)
+{
+    const struct sm_command raise = {.type = SM_COMMAND_FEATURE_LEVEL,
+                                     .feature_level.level = level};
+
+    ck_assert(sm_do(harness.sm, ++harness.index, &raise).accepted);
+}
+
+static const struct {
+    const char *old_fields;
+    const char *fields;
+    bool is_same_target;
+} targets[] = {
+    {HTTP("http://localhost:8008/primary"), HTTP("http://localhost:8008/replica"), false},
+    {HTTP("http://localhost:8008/h?role=a"), HTTP("http://localhost:8008/h?role=b"), false},
+    {HTTP("http://localhost:8008/h"), HTTP("http://localhost:8009/h"), false},
+    {HTTP("http://a.example/h"), HTTP("http://b.example/h"), false},
+    {HTTP("http://localhost/"), CHECK("TCP", "localhost:80"), false},
+    {HTTP("http://localhost/"), "", false},
+    {CHECK("GRPC", "localhost:80/a"), CHECK("GRPC", "localhost:80/b"), false},
+    {CHECK("GRPC", "localhost:80/a"), CHECK("GRPC", HOST ":80/a"), true},
+    {HTTP("http://localhost:8008/h"), HTTP("http://localhost:8008/h"), true},
+    {HTTP("http://127.0.0.1:80/h"), HTTP("HTTP://u:p@" HOST "/h"), true},
+    {HTTP("http://[::1]:80"), HTTP("http://localhost/"), true},
+    {HTTP("https://A.example/h"), HTTP("https://a.example:443/h"), true},
+    {HTTP("http://" HOST "/h"), HTTP("/h"), true},
+    {HTTP("/h"), ",\"Checks\":[{\"TTL\":\"1h\"},{\"HTTP\":\"/h\",\"Interval\":\"1s\"}]", true},
+};
+
+START_TEST(standby_is_displaced_only_by_a_successor_with_its_target)
+{
+    level_set(SM_ROLES_LEVEL);
+    add("old", 80, targets[_i].old_fields);
+    report_failure("service:old", STANDBY);
+    add("new", 80, targets[_i].fields);
+    ck_assert(is_listed("old") != targets[_i].is_same_target);
+}
+END_TEST
+
+START_TEST(other_role_is_displaced_if_it_is_dead_or_below_level_13)
+{
+    level_set(SM_ROLES_LEVEL - (_i == 0));
+    add("old", 80, HTTP("/primary"));
+    report_failure("service:old", _i == 0 ? STANDBY : "HTTP GET /primary: connection refused");
+    add("new", 80, HTTP("/replica"));
+    ck_assert(!is_listed("old"));
+}
+END_TEST
+
+START_TEST(successor_displaces_its_own_role_and_the_response_names_it)
+{
+    level_set(SM_ROLES_LEVEL);
+    add("a;1", 80, HTTP("/a"));
+    add("b", 80, HTTP("/b"));
+    report_failure("service:a;1", STANDBY);
+    report_failure("service:b", STANDBY);
+    add("new", 80, _i == 0 ? HTTP("/a") : HTTP("/b"));
+    ck_assert_str_eq(header("X-Raftkv-Warning"),
+                     _i == 0 ? "displaced the failed instance \"a?1\" of host \"" HOST "\""
+                             : "displaced the failed instance \"b\" of host \"" HOST "\"");
+    ck_assert(is_listed("a;1") != (_i == 0) && is_listed("b") == (_i == 0));
+}
+END_TEST
+
+START_TEST(host_with_own_and_foreign_instances_gets_a_warning)
+{
+    static const char *const fields[] = {"", ",\"Address\":\"192.0.2.9\""};
+
+    add("first", 80, fields[_i]);
+    add("second", 81, _i == 0 ? ",\"Address\":\"" HOST "\"" : ",\"Address\":\"db.example\"");
+    ck_assert_ptr_null(header("X-Raftkv-Warning"));
+    register_at(REGISTER "?node=apart", "third", 82, fields[1 - _i]);
+    ck_assert_ptr_null(header("X-Raftkv-Warning"));
+    add("fourth", 83, fields[1 - _i]);
+    ck_assert_ptr_nonnull(strstr(header("X-Raftkv-Warning"), "all leave lookups"));
+}
+END_TEST
+
 TEST_SUITE(api_displace)
 {
     tcase_add_checked_fixture(tcase, setup, harness_close);
@@ -242,4 +332,9 @@ TEST_SUITE(api_displace)
     tcase_add_test(tcase, dead_host_stays_critical_until_its_last_instance_is_displaced);
     tcase_add_test(tcase, displacement_ends_sessions_and_removes_the_sidecar);
     tcase_add_test(tcase, index_follows_a_node_and_is_emptied);
+    tcase_add_loop_test(tcase, standby_is_displaced_only_by_a_successor_with_its_target, 0,
+                        sizeof(targets) / sizeof(targets[0]));
+    tcase_add_loop_test(tcase, other_role_is_displaced_if_it_is_dead_or_below_level_13, 0, 2);
+    tcase_add_loop_test(tcase, successor_displaces_its_own_role_and_the_response_names_it, 0, 2);
+    tcase_add_loop_test(tcase, host_with_own_and_foreign_instances_gets_a_warning, 0, 2);
 }
