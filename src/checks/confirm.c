@@ -63,9 +63,17 @@ static void item_put(struct rk_buf *items, enum registry_verb verb, struct rk_by
 bool confirm_is_idle(const struct runner *runner, const struct job *job)
 {
     const struct roster *roster = &runner->share.roster;
-    const struct roster_pair pair = roster_pair(roster, job->hash);
 
-    return pair.owner != roster->self && doubt_index(runner, job, pair.owner) == 0;
+    return roster_pair(roster, job->hash).owner != roster->self &&
+           !confirm_is_doubted(runner, job->hash);
+}
+
+bool confirm_is_doubted(const struct runner *runner, uint64_t check)
+{
+    const struct doubt doubt = {check, roster_pair(&runner->share.roster, check).owner};
+    char text[DOUBT_NAME_SIZE + 1];
+
+    return registry_doubt_index(&runner->root->registry, doubt_name(doubt, text)) != 0;
 }
 
 static bool is_acknowledged(const struct runner *runner, const struct job *job)

@@ -32,6 +32,8 @@ struct confirm_scan {
 
 struct runner;
 
+/* Whether the owner of the check with this roster_check_hash() cannot connect to its target. */
+bool confirm_is_doubted(const struct runner *runner, uint64_t check);
 /* Returns true for a confirmer's job while the owner has no doubt. Such a job runs no probes. */
 bool confirm_is_idle(const struct runner *runner, const struct job *job);
 /* Returns true if this member may report a connection failure without waiting for confirmation. */

@@ -1,7 +1,8 @@
 #include "checks/host.h"
 
+#include "base/equal.h"
 #include "base/text/parse.h"
-#include "registry/check.h"
+#include "registry/probed.h"
 
 #define PORT_TEXT REGISTRY_HOST_PORT_TEXT
 
@@ -12,20 +13,42 @@ enum {
 
 struct ports {
     uint32_t count;
-    uint16_t numbers[PORTS_MAX];
+    uint16_t numbers[PORTS_MAX]; /* those of the host's own instances come first */
+    bool has_own_instance;       /* with or without a port */
 };
 
-static void ports_read(const struct registry_root *root, struct rk_bytes node, struct ports *ret)
+static bool has_opted_out(const struct registry_item *service)
+{
+    struct rk_bytes value;
+
+    return registry_map_get(registry_text(&service->record, REGISTRY_SERVICE_META),
+                            REGISTRY_BYTES(HOST_CHECK_META), &value) &&
+           (rk_bytes_equal_text(value, "off") || rk_bytes_equal_text(value, "false"));
+}
+
+static void ports_read(const struct registry_root *root, const struct registry_item *check,
+                       struct ports *ret)
 {
     struct registry_walk walk;
     struct registry_item service;
+    uint32_t own_count = 0;
 
     ret->count = 0;
-    registry_walk_all(&walk, root, REGISTRY_SERVICE, node);
+    ret->has_own_instance = false;
+    registry_walk_all(&walk, root, REGISTRY_SERVICE, check->node);
     while (ret->count < PORTS_MAX && registry_walk_next(&walk, &service)) {
-        ret->numbers[ret->count] =
-            (uint16_t)registry_number(&service.record, REGISTRY_SERVICE_PORT);
-        ret->count += ret->numbers[ret->count] != 0;
+        const uint16_t port = (uint16_t)registry_number(&service.record, REGISTRY_SERVICE_PORT);
+        const bool is_own = registry_host_has_address(
+            check, registry_text(&service.record, REGISTRY_SERVICE_ADDRESS));
+        if (has_opted_out(&service)) {
+            continue;
+        }
+        ret->has_own_instance = ret->has_own_instance || is_own;
+        if (port != 0) {
+            const uint32_t at = is_own ? own_count++ : ret->count;
+            memmove(&ret->numbers[at + 1], &ret->numbers[at], (ret->count++ - at) * sizeof(port));
+            ret->numbers[at] = port;
+        }
     }
 }
 
@@ -58,21 +81,41 @@ uint16_t host_known_port(const struct registry_root *root, const struct registry
 {
     struct ports ports;
 
-    ports_read(root, check->node, &ports);
+    ports_read(root, check, &ports);
     return known_among(&ports, check);
 }
 
-uint16_t host_next_port(const struct registry_root *root, const struct registry_item *check,
-                        uint32_t misses)
+uint16_t host_answered(const struct registry_root *root, const struct registry_item *check,
+                       bool is_accepted, struct host_probes *probes)
 {
     struct ports ports;
 
-    ports_read(root, check->node, &ports);
+    ports_read(root, check, &ports);
+    const uint16_t known = known_among(&ports, check);
+    if (ports.has_own_instance || is_accepted) {
+        *probes = (struct host_probes){.port = probes->port,
+                                       .accepted_port = ports.has_own_instance ? 0 : probes->port};
+        return probes->port;
+    }
+    /* A program that has accepted connections and then exits must still leave with its machine. */
+    const bool is_kept = known != 0 && known == probes->accepted_port;
+    probes->refusals = is_kept ? 0 : probes->refusals + probes->misses + 1;
+    probes->misses = 0;
+    return is_kept ? known : 0;
+}
+
+uint16_t host_next_port(const struct registry_root *root, const struct registry_item *check,
+                        uint32_t misses, uint32_t refusals)
+{
+    struct ports ports;
+
+    ports_read(root, check, &ports);
     const uint16_t known = known_among(&ports, check);
     if (ports.count == 0 || (known != 0 && misses % 2 == 0)) {
         return known;
     }
-    const uint32_t turn = known != 0 ? misses / 2 : misses;
+    const uint32_t turn =
+        known != 0 ? misses / 2 : misses + (ports.has_own_instance ? 0 : refusals);
     const uint16_t port = ports.numbers[turn % ports.count];
     return port != known ? port : ports.numbers[(turn + 1) % ports.count];
 }
@@ -90,6 +133,9 @@ void host_target_write(const struct registry_item *check, uint16_t port, struct 
 
 void host_output_write(bool is_alive, uint16_t known_port, struct rk_buf *output)
 {
-    rk_buf_append_text(output, is_alive ? HOST_ALIVE_TEXT PORT_TEXT : HOST_SILENT_TEXT PORT_TEXT);
-    rk_buf_append_u64(output, known_port);
+    rk_buf_append_text(output, is_alive ? HOST_ALIVE_TEXT : HOST_SILENT_TEXT);
+    if (known_port != 0) {
+        rk_buf_append_text(output, PORT_TEXT);
+        rk_buf_append_u64(output, known_port);
+    }
 }

@@ -5,6 +5,9 @@
  * responded, because a firewall may drop all packets for a healthy host. This "known port" is stored in
  * the check's output, so that every member has it.
  *
+ * If all instances have other addresses, the host may be a laptop that has only registered them. A refusal then makes no
+ * port known, so the host's departure goes unnoticed.
+ *
  * Thread: any, while a reference to the state root is held. */
 #ifndef RK_CHECKS_HOST_H
 #define RK_CHECKS_HOST_H
@@ -13,13 +16,26 @@
 
 #define HOST_ALIVE_TEXT  "Agent alive and reachable"
 #define HOST_SILENT_TEXT "Agent not live or unreachable"
+#define HOST_CHECK_META  "raftkv-host-check" /* "off": the instance's port is not probed */
+
+/* What one member remembers of its probes of a host. Starts zeroed. */
+struct host_probes {
+    uint16_t port; /* of the latest probe */
+    uint16_t
+        accepted_port; /* has accepted a connection, although no instance had the host's address */
+    uint32_t misses;   /* consecutive probes without a response */
+    uint32_t refusals; /* probes that have made no port known, up to the last refusal */
+};
 
 /* Returns the known port, or 0 if there is none or a healthy host no longer registers it. */
 uint16_t host_known_port(const struct registry_root *root, const struct registry_item *check);
+/* Records that probes->port has accepted or refused a connection. Returns the new known port, or 0. */
+uint16_t host_answered(const struct registry_root *root, const struct registry_item *check,
+                       bool is_accepted, struct host_probes *probes);
 /* Returns the port to probe after `misses` attempts without a response, or 0 if there is none. Every
  * second attempt uses the known port, and the others cycle through the registered ports. */
 uint16_t host_next_port(const struct registry_root *root, const struct registry_item *check,
-                        uint32_t misses);
+                        uint32_t misses, uint32_t refusals);
 
 /* These append "ADDRESS:PORT" and the check's output, respectively. */
 void host_target_write(const struct registry_item *check, uint16_t port, struct rk_buf *target);

@@ -9,6 +9,7 @@
 #include <sys/queue.h>
 
 #include "base/deadlines.h"
+#include "checks/host.h"
 #include "checks/roster.h"
 #include "checks/rules.h"
 
@@ -42,8 +43,8 @@ struct job {
     raft_index modify_index; /* index of the catalog row when the run started */
     bool is_hurried;         /* the row changed during the run, so run again early */
     struct check_streak streak;
-    uint32_t host_misses;
-    uint16_t host_port;
+    struct host_probes host;
+    bool is_relying; /* on evidence.h, and no probe has had a result since */
 
     /* The latest result. */
     enum registry_status status;

@@ -5,6 +5,7 @@
 #include "base/le.h"
 #include "base/time_units.h"
 #include "checks/alias.h"
+#include "checks/evidence.h"
 #include "checks/host.h"
 #include "checks/runner_internal.h"
 
@@ -52,7 +53,7 @@ static struct rk_bytes localhost_of(const struct sm_root *root, const struct reg
 
 static uint64_t timeout_ms(const struct job *job, const struct registry_item *check)
 {
-    const uint64_t own_ms = check_timeout_ms(check);
+    const uint64_t own_ms = job->is_relying ? EVIDENCE_LAPSED_TIMEOUT_MS : check_timeout_ms(check);
 
     return job->is_confirming && own_ms > CONFIRM_TIMEOUT_MS ? CONFIRM_TIMEOUT_MS : own_ms;
 }
@@ -81,12 +82,12 @@ static bool host_probe_start(struct runner *runner, struct job *job,
 {
     struct rk_buf target;
 
-    job->host_port =
-        host_next_port(&runner->root->registry, check, job->is_confirming ? 0 : job->host_misses);
+    job->host.port = host_next_port(&runner->root->registry, check,
+                                    job->is_confirming ? 0 : job->host.misses, job->host.refusals);
     rk_buf_init(&target, REGISTRY_TEXT_SIZE_MAX);
-    host_target_write(check, job->host_port, &target);
+    host_target_write(check, job->host.port, &target);
     const bool is_started =
-        job->host_port != 0 && probe_start(runner, job, check, rk_buf_bytes(&target));
+        job->host.port != 0 && probe_start(runner, job, check, rk_buf_bytes(&target));
     rk_buf_done(&target);
     return is_started;
 }
@@ -164,7 +165,14 @@ static void due_take(struct runner *runner, struct job *job)
 {
     struct registry_item check;
 
-    if (job->kind != CHECK_ALIAS && !confirm_is_idle(runner, job)) {
+    if (job->kind == CHECK_HOST && job->duty == ROSTER_OWNS && share_row(runner, job, &check) &&
+        evidence_shows_alive(runner, &check)) {
+        job->is_relying = true;
+        job->is_unreached = false;
+        job->streak = (struct check_streak){.failures = 0};
+        job->host.misses = 0;
+        runner_schedule_next(runner, job);
+    } else if (job->kind != CHECK_ALIAS && !confirm_is_idle(runner, job)) {
         job_list_push(&runner->launch.queued[job->lane], job);
     } else if (!run_begin(runner, job, &check)) {
         job_free(job);

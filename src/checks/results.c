@@ -6,6 +6,7 @@
 #include "base/utf8.h"
 #include "checks/host.h"
 #include "checks/runner_internal.h"
+#include "registry/probed.h"
 #include "statemachine/apps/rollout.h"
 
 enum { SHORTAGE_LOG_MS = 60000 };
@@ -20,11 +21,15 @@ static bool is_news(const struct runner *runner, const struct job *job,
             (!job->is_output_only || runner->now_ms >= job->output_due_ms));
 }
 
-/* Whether the check's "not run" marker changes, which stops or starts its deregistration timer. */
-static bool is_decline_changed(const struct job *job, const struct registry_item *check)
+/* Whether the output changes in a way that decides about the removal or displacement of the instance. */
+static bool is_cause_changed(const struct job *job, const struct registry_item *check)
 {
-    return rk_bytes_has_prefix(rk_buf_bytes(&job->output), REGISTRY_BYTES(REGISTRY_NOT_RUN_TEXT)) !=
-           registry_check_is_declined(&check->record);
+    const struct rk_bytes output = rk_buf_bytes(&job->output);
+
+    return rk_bytes_has_prefix(output, REGISTRY_BYTES(REGISTRY_NOT_RUN_TEXT)) !=
+               registry_check_is_declined(&check->record) ||
+           (job->status == REGISTRY_CRITICAL &&
+            registry_cause_of_output(output) != registry_check_cause(check));
 }
 
 static void reach_set(const struct runner *runner, struct job *job, bool is_unreached)
@@ -51,7 +56,7 @@ void results_take(struct runner *runner, struct job *job, const struct registry_
     const bool is_change = job->status != registry_check_status(check);
     /* A host check's output stores the known port (host.h), so a change of it is never delayed. */
     job->is_output_only = !is_change && !check_is_new(check) && job->kind != CHECK_HOST &&
-                          !is_decline_changed(job, check);
+                          !is_cause_changed(job, check);
     if (job->duty == ROSTER_OWNS && job->is_unreached && !confirm_is_decisive(runner, job)) {
         confirm_request(runner, job);
     } else if (counts && (is_awaited || is_news(runner, job, check))) {
@@ -66,7 +71,7 @@ static void unknown_host_take(struct runner *runner, struct job *job,
                               const struct registry_item *check)
 {
     job->is_confirming = false;
-    reach_set(runner, job, job->host_misses >= check_failures_needed(check));
+    reach_set(runner, job, job->host.misses >= check_failures_needed(check));
     if (job->duty == ROSTER_OWNS && job->is_unreached && runner->share.roster.count > 1) {
         confirm_request(runner, job);
     } else {
@@ -78,13 +83,17 @@ static void host_take(struct runner *runner, struct job *job, const struct regis
                       enum probe_connection connection)
 {
     const bool is_alive = connection == PROBE_ANSWERED || connection == PROBE_REFUSED;
-    const uint16_t port =
-        is_alive ? job->host_port : host_known_port(&runner->root->registry, check);
+    const struct registry_root *root = &runner->root->registry;
+    const uint16_t port = is_alive
+                              ? host_answered(root, check, connection == PROBE_ANSWERED, &job->host)
+                              : host_known_port(root, check);
 
-    job->host_misses = is_alive ? 0 : job->host_misses + 1;
+    job->host.misses += !is_alive;
+    job->is_relying = job->is_relying && connection == PROBE_SILENT &&
+                      job->host.misses < check_failures_needed(check);
     if (!is_alive && connection != PROBE_SILENT) {
         runner_schedule_next(runner, job);
-    } else if (port == 0) {
+    } else if (!is_alive && port == 0) {
         unknown_host_take(runner, job, check);
     } else {
         host_output_write(is_alive, port, &job->output);

@@ -1,5 +1,6 @@
 #include "base/assert.h"
 #include "base/heap.h"
+#include "checks/evidence.h"
 #include "checks/runner_internal.h"
 
 enum {
@@ -84,7 +85,11 @@ void runner_schedule_next(struct runner *runner, struct job *job)
     const uint64_t early_ms = job->kind == CHECK_HOST ? job->started_ms % HOST_TICK_MS : 0;
     const uint64_t on_time_ms = job->started_ms - early_ms + job->interval_ms;
 
-    if (job->is_hurried) {
+    if (job->is_relying) {
+        const uint64_t tick_ms = runner->now_ms - runner->now_ms % HOST_TICK_MS;
+        jobs_wait(&runner->jobs, job,
+                  job->host.misses > 0 ? runner->now_ms : tick_ms + EVIDENCE_POLL_MS);
+    } else if (job->is_hurried) {
         runner_retry(runner, job);
     } else {
         jobs_wait(&runner->jobs, job,

@@ -59,6 +59,7 @@ extern struct world {
     struct sm_apps_root apps;
     const char *address;          /* address of the node "h" */
     const char *instance_address; /* of later registrations, or NULL */
+    const char *host_check;       /* their value of the Meta key for the host check, or NULL */
     bool is_host;                 /* "h" gets a serfHealth */
     bool loses_reports;
     uint32_t entries;   /* reports that were committed */

@@ -105,6 +105,24 @@ static struct registry_registration node_begin(struct registration_parts *parts)
     return it;
 }
 
+static void meta_add(struct rk_buf *service)
+{
+    struct registry_record record;
+    struct rk_buf meta;
+    struct rk_buf whole;
+
+    rk_buf_init(&meta, REGISTRY_META_SIZE_MAX);
+    rk_buf_init(&whole, REGISTRY_RECORD_SIZE_MAX);
+    rk_list_put(&meta, bytes_of("raftkv-host-check"));
+    rk_list_put(&meta, bytes_of(world.host_check));
+    quick_assert(registry_record_read(REGISTRY_SERVICE, rk_buf_bytes(service), &record));
+    record.fields[REGISTRY_SERVICE_META] = rk_buf_bytes(&meta);
+    registry_record_write(&record, &whole);
+    rk_buf_done(service);
+    rk_buf_done(&meta);
+    *service = whole;
+}
+
 void world_register(uint32_t number, const struct world_check *check)
 {
     struct registration_parts parts;
@@ -120,6 +138,9 @@ void world_register(uint32_t number, const struct world_check *check)
         (world.instance_address == NULL ||
          registry_put_text(&writer, REGISTRY_SERVICE_ADDRESS, bytes_of(world.instance_address))) &&
         registry_put_number(&writer, REGISTRY_SERVICE_PORT, number));
+    if (world.host_check != NULL) {
+        meta_add(&parts.service);
+    }
     it.service_id = bytes_of(id);
     it.service_record = rk_buf_bytes(&parts.service);
     if (check != NULL) {
