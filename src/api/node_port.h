@@ -61,9 +61,10 @@ struct node_vitals {
     uint64_t sync_us; /* the median of the latest syncs_count syncs; 0: too few so far */
     uint64_t syncs_count;
     uint64_t disk_free;
-    uint64_t disk_limit; /* the soft limit; 0: the disk has not been checked */
-    uint64_t data_size;  /* state_size without the key history */
-    uint64_t delay_ms;   /* how long requests wait in the node's queues */
+    uint64_t disk_limit;        /* the soft limit; 0: the disk has not been checked */
+    uint64_t data_size;         /* state_size without the key history */
+    uint64_t delay_ms;          /* how long requests wait in the node's queues */
+    uint64_t unreachable_count; /* on the leader: the instances for which it suspends removals */
     uint32_t election_timeout_ms;
     enum node_acls acls;
     bool is_client_port_local; /* it listens on a loopback address */

@@ -152,6 +152,7 @@ static void finish_work(struct node *node)
     write_router_turn(&node->writes.router);
     node_delay_turn(node);
     check_expiry_turn(&node->check_expiry);
+    node->context.unreachable_count = check_clock_unreachable_count(&node->check_expiry.clock);
     apps_turn(node);
     node_deliver_results(node);
     context->is_turn_due |= blocking_queries_turn(&node->blocking_queries);

@@ -398,7 +398,13 @@ enum rk_status options_read(int argc, char **argv, struct options *ret, char *me
     if (ret->dev) {
         ret->data_dir[0] = '\0'; /* so that dev_check() sees whether somebody sets it */
     }
+    const uint32_t reap_default_ms = ret->reap_critical_after_ms;
+    ret->reap_critical_after_ms = UINT32_MAX; /* beyond its range */
     status = sources_apply(&loading);
+    ret->is_reap_default = ret->reap_critical_after_ms == UINT32_MAX;
+    if (ret->is_reap_default) {
+        ret->reap_critical_after_ms = reap_default_ms;
+    }
     if (status == RK_OK && ret->dev) {
         status = dev_check(&loading);
     }

@@ -73,6 +73,7 @@ struct options {
     bool keeps_script_checks;
     bool refuses_get_writes;
     uint32_t reap_critical_after_ms; /* 0: never */
+    bool is_reap_default;            /* no flag, variable or file sets reap_critical_after_ms */
     uint32_t heartbeat_interval_ms;  /* less than a third of election_timeout_ms */
     uint32_t election_timeout_ms;
     uint32_t max_inflight;     /* 1 .. RK_INFLIGHT_MAX */

@@ -18,8 +18,13 @@ static const struct {
 #undef X
 };
 
-/* Bit 0 of a summary is always set. */
-_Static_assert(FINDING_KINDS_COUNT + 1 <= 53, "a summary fits in a number of the wire format");
+/* A number of the wire format has 53 bits, and bit 0 of a summary is always set. */
+enum { SUMMARY_KINDS_COUNT = 52 };
+#define X(id, name, severity, scope, ...)                                                    \
+    _Static_assert(SCOPE_##scope != SCOPE_MEMBER || (int)FINDING_##id < SUMMARY_KINDS_COUNT, \
+                   "a member's problem has a bit in the summary");
+FINDING_KINDS(X)
+#undef X
 
 const char *const finding_severity_names[FINDING_SEVERITIES_COUNT] = {"notice", "unknown",
                                                                       "warning", "critical"};
@@ -127,7 +132,7 @@ uint64_t findings_summary(const struct findings *findings)
     uint64_t summary = FINDINGS_SUMMARY_EMPTY;
 
     for (uint32_t i = 0; i < findings->count; i++) {
-        for (enum finding_kind kind = 0; kind < FINDING_KINDS_COUNT; kind++) {
+        for (uint32_t kind = 0; kind < SUMMARY_KINDS_COUNT; kind++) {
             if (findings->items[i].severity >= FINDING_WARNING &&
                 kinds[kind].scope == SCOPE_MEMBER && finding_is(&findings->items[i], kind)) {
                 summary |= UINT64_C(2) << kind;
@@ -145,7 +150,7 @@ static void add_secondhand(struct findings *findings, struct finding finding)
 
 void findings_add_summary(struct findings *findings, const char *member, uint64_t summary)
 {
-    for (enum finding_kind kind = 0; kind < FINDING_KINDS_COUNT; kind++) {
+    for (uint32_t kind = 0; kind < SUMMARY_KINDS_COUNT; kind++) {
         if ((summary & UINT64_C(2) << kind) != 0) {
             add_secondhand(findings, finding_of(kind, member, "it reports this to the leader"));
         }
@@ -153,7 +158,7 @@ void findings_add_summary(struct findings *findings, const char *member, uint64_
     if (summary == 0) {
         add_secondhand(findings, finding_of(FINDING_UNCHECKED, member,
                                             "its version does not report its problems"));
-    } else if (summary >> (FINDING_KINDS_COUNT + 1) != 0) {
+    } else if (summary >> (SUMMARY_KINDS_COUNT + 1) != 0) {
         add_secondhand(findings,
                        finding_of(FINDING_UNCHECKED, member,
                                   "it reports a problem that the leader's version does not know"));

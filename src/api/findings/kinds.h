@@ -1,6 +1,7 @@
 /* kinds.h -- the kinds of findings. docs/operations/doctor.md describes each of them.
  *
  * The names are an interface. The position of a row is its bit in heartbeat responses, so only append rows.
+ * The bits are used up, so a further row cannot have the scope MEMBER.
  * `problem` follows the name of the member or app, if the finding has one. */
 #ifndef RK_API_FINDINGS_KINDS_H
 #define RK_API_FINDINGS_KINDS_H
@@ -102,7 +103,9 @@
       "Make their client destroy the sessions that it no longer needs, or shorten their TTL. `raftkv session list` shows them.") \
     X(POLICIES, "policies", WARNING, CLUSTER, "ACL policies are running short", \
       "Delete the raftkv-machine policies of former machines, which `raftkv acl policy list` shows. For machines that " \
-      "come and go, use one invitation with `raftkv cluster invite --host-prefix`.")
+      "come and go, use one invitation with `raftkv cluster invite --host-prefix`.") \
+    X(REMOVALS_SUSPENDED, "removals-suspended", NOTICE, CLUSTER, "Automatic deregistration is suspended", \
+      "Repair the network. If those instances are gone for good, deregister them with `raftkv service deregister`.")
 /* clang-format on */
 
 #endif

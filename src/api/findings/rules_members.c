@@ -192,4 +192,10 @@ void rules_check_members(const struct node_view *leader, struct findings *findin
     }
     check_plaintext(leader, findings);
     check_tolerance(leader, findings);
+    if (leader->vitals.unreachable_count > 0) {
+        findings_add(findings,
+                     finding_of(FINDING_REMOVALS_SUSPENDED, "",
+                                "%llu instances are unreachable, which suggests a network failure",
+                                (unsigned long long)leader->vitals.unreachable_count));
+    }
 }

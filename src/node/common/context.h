@@ -45,9 +45,10 @@ struct node_context {
     bool is_handing_over; /* the node is stopping and transfers its leadership */
 
     /* Written by delay.h. */
-    uint64_t delay_ms;         /* how long requests wait in this node's queues */
-    uint64_t delayed_at_ms;    /* when a delay was last measured; delay_ms has faded since */
-    uint64_t cluster_delay_ms; /* on the leader: the longest delay of any member */
+    uint64_t delay_ms;          /* how long requests wait in this node's queues */
+    uint64_t delayed_at_ms;     /* when a delay was last measured; delay_ms has faded since */
+    uint64_t unreachable_count; /* on the leader: see check_clock_unreachable_count() */
+    uint64_t cluster_delay_ms;  /* on the leader: the longest delay of any member */
 
     /* Written by identity.h and bootstrap/. */
     enum standing standing;

@@ -18,6 +18,7 @@ void check_clock_advance(struct check_clock *clock, uint64_t real_ms)
     clock->real_ms = real_ms;
     clock->now_ms += passed_ms < CHECK_CLOCK_STALL_MS ? step_ms : 0;
     clock->of_instances.now_ms += clock->of_instances.is_halted ? 0 : step_ms;
+    clock->of_instances.halted_ms += clock->of_instances.is_halted ? step_ms : 0;
     clock->of_hosts.now_ms += clock->of_hosts.is_halted ? 0 : step_ms;
     clock->outage_ms += clock->is_outage ? step_ms : 0;
     if (passed_ms >= CHECK_CLOCK_STALL_MS) {
@@ -117,6 +118,13 @@ void check_clock_count(struct check_clock *clock, const struct registry_root *ro
     }
     update_halt(&clock->of_instances, "instances", instances, clock->is_network_cleared);
     update_halt(&clock->of_hosts, "hosts", hosts, clock->is_network_cleared);
+}
+
+uint64_t check_clock_unreachable_count(const struct check_clock *clock)
+{
+    return clock->is_outage && (clock->of_instances.is_halted || clock->of_hosts.is_halted)
+               ? clock->surveyed.critical
+               : 0;
 }
 
 const struct removal_clock *check_clock_of_removal(const struct check_clock *clock,

@@ -34,6 +34,7 @@ enum outage_age { OUTAGE_NEW, OUTAGE_LONG, OUTAGE_ABANDONED };
 struct removal_clock {
     uint64_t now_ms;
     uint64_t term_began_ms;
+    uint64_t halted_ms; /* for how long it has been halted in total */
     bool is_halted;
 };
 
@@ -67,6 +68,8 @@ void check_clock_begin_term(struct check_clock *clock, uint64_t outage_ms);
  * them are unreachable. Logs each change. Call it at least once per tick. */
 void check_clock_count(struct check_clock *clock, const struct registry_root *root,
                        uint64_t cluster_ms);
+/* The number of unreachable instances for which a survey has halted removals, or 0. */
+uint64_t check_clock_unreachable_count(const struct check_clock *clock);
 const struct removal_clock *check_clock_of_removal(const struct check_clock *clock,
                                                    const struct registry_item *check);
 

@@ -7,6 +7,7 @@
 #include "base/min.h"
 #include "base/net/local_proxy.h"
 #include "base/time_units.h"
+#include "registry/probed.h"
 #include "registry/report.h"
 
 #define EXPIRED REGISTRY_TTL_EXPIRED_TEXT
@@ -170,6 +171,13 @@ bool check_is_failing(const struct registry_item *check)
            !awaits_first_run && !registry_check_is_declined(&check->record);
 }
 
+bool check_is_spared(const struct registry_root *root, const struct registry_item *check,
+                     bool is_reap_default)
+{
+    return is_reap_default && duration_ms(check, REGISTRY_CHECK_DEREGISTER_AFTER) == 0 &&
+           registry_instance_has_cause(root, check, REGISTRY_CAUSE_STANDBY);
+}
+
 bool check_has_ttl(const struct registry_item *check)
 {
     return registry_number(&check->record, REGISTRY_CHECK_TTL) > 0;
@@ -206,6 +214,15 @@ void check_restart_ttl(const struct timed_check *check)
     check->timer->inherited_ms = 0;
 }
 
+static void restart_removal(const struct timed_check *check)
+{
+    const struct removal_clock *clock = check_clock_of_removal(check->clock, check->item);
+
+    check->timer->critical_since_ms = clock->now_ms;
+    check->timer->halted_ms = clock->halted_ms;
+    check->timer->refused_ms = 0;
+}
+
 static void restart(const struct timed_check *check, bool is_status_new)
 {
     struct check_timer *timer = check->timer;
@@ -217,7 +234,7 @@ static void restart(const struct timed_check *check, bool is_status_new)
     timer->note_after_ms = is_note_free ? 0 : check->clock->now_ms + CHECK_NOTE_INTERVAL_MS;
     keep_note(timer, NULL);
     if (is_status_new) {
-        timer->critical_since_ms = check_clock_of_removal(check->clock, check->item)->now_ms;
+        restart_removal(check);
     }
 }
 
@@ -239,10 +256,27 @@ void check_sync_timer(const struct timed_check *check, raft_term term)
     timer->is_failing = check_is_failing(item);
 }
 
+void check_sync_cause(const struct timed_check *check, const struct registry_root *root,
+                      bool is_reap_default)
+{
+    const struct removal_clock *clock = check_clock_of_removal(check->clock, check->item);
+    struct check_timer *timer = check->timer;
+
+    /* A standby that restarts after a month gets the full time. */
+    if (timer->is_spared) {
+        restart_removal(check);
+    }
+    timer->refused_ms += timer->is_refused ? clock->halted_ms - timer->halted_ms : 0;
+    timer->halted_ms = clock->halted_ms;
+    timer->is_spared = timer->is_failing && check_is_spared(root, check->item, is_reap_default);
+    timer->is_refused =
+        timer->is_failing && registry_instance_has_cause(root, check->item, REGISTRY_CAUSE_REFUSED);
+}
+
 void check_registered(const struct timed_check *check)
 {
     check_restart_ttl(check);
-    check->timer->critical_since_ms = check_clock_of_removal(check->clock, check->item)->now_ms;
+    restart_removal(check);
 }
 
 /* An expiry in the log cannot be withdrawn, so a TTL update counts only if it is logged after it. */
@@ -297,7 +331,7 @@ uint64_t check_removal_after_ms(const struct timed_check *check)
 {
     const uint64_t own_ms = duration_ms(check->item, REGISTRY_CHECK_DEREGISTER_AFTER);
 
-    if (!check_is_failing(check->item)) {
+    if (!check_is_failing(check->item) || check->timer->is_spared) {
         return 0;
     }
     return own_ms > 0 ? rk_max_u64(own_ms, CHECK_REMOVAL_MS_MIN) : check->reap_after_ms;
@@ -316,8 +350,8 @@ uint64_t check_removal_left_ms(const struct timed_check *check)
         return UINT64_MAX;
     }
     const uint64_t rest_ms = after_ms - rk_min_u64(timer->carried_ms, after_ms);
-    return rk_max_u64(left_ms(timer->critical_since_ms, rest_ms, clock->now_ms),
-                      clock->is_halted ? recheck_ms : 0);
+    return rk_max_u64(left_ms(timer->critical_since_ms, rest_ms, clock->now_ms + timer->refused_ms),
+                      clock->is_halted && !timer->is_refused ? recheck_ms : 0);
 }
 
 /* --- reports --- */

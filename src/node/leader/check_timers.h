@@ -26,15 +26,20 @@ struct check_timer {
     bool is_reported; /* its expiry or removal is in the log */
     bool is_awaited;  /* its TTL runs, and `term` has no entry for it yet (check_silence.h) */
     bool is_carried;  /* it has been failing since before `term`, and will cause a removal */
-    bool is_revived;  /* for a critical serfHealth: a TTL update of its host has arrived */
+    bool is_spared;   /* see check_is_spared() */
+    bool
+        is_refused; /* a port of its instance refuses connections, so no network fault is to blame */
+    bool is_revived; /* for a critical serfHealth: a TTL update of its host has arrived */
 
     uint64_t restarted_ms;      /* when the TTL last restarted */
     uint64_t overload_ms;       /* the clock's overload_ms at that time */
     uint64_t inherited_ms;      /* how much of that TTL had passed under earlier leaders */
     uint64_t critical_since_ms; /* on the removal clock */
     uint64_t carried_ms;        /* for how long it had been failing under earlier leaders */
-    uint64_t note_after_ms;     /* until then, a new note alone is not logged */
-    uint8_t *note;              /* owned; the latest note if it is not logged, otherwise NULL */
+    uint64_t refused_ms; /* for how long it has been refused while the removal clock was halted */
+    uint64_t halted_ms;  /* the removal clock's halted_ms at the last check_sync_cause() */
+    uint64_t note_after_ms; /* until then, a new note alone is not logged */
+    uint8_t *note;          /* owned; the latest note if it is not logged, otherwise NULL */
     uint32_t note_size;
 
     /* The last heartbeat of an app's instance that needed no log entry. */
@@ -88,11 +93,17 @@ bool check_has_ttl(const struct registry_item *check);
 bool check_may_expire(const struct registry_item *check); /* it has a TTL and has not expired */
 /* Whether the check is critical in a way that leads to the removal of its instance. */
 bool check_is_failing(const struct registry_item *check);
+/* Whether the default of reap-critical-after would apply to the check, and its instance is a running standby. */
+bool check_is_spared(const struct registry_root *root, const struct registry_item *check,
+                     bool is_reap_default);
 bool check_needs_timer(const struct registry_item *check);
 
 /* Brings the timer up to date. A TTL restarts with a change of the check, and with a new term; the caller
  * then sets timer->inherited_ms and timer->carried_ms. */
 void check_sync_timer(const struct timed_check *check, raft_term term);
+/* Call after check_sync_timer(). Applies what all checks of the instance show about the cause of the failure. */
+void check_sync_cause(const struct timed_check *check, const struct registry_root *root,
+                      bool is_reap_default);
 
 void check_restart_ttl(const struct timed_check *check);
 /* The check was registered again, perhaps unchanged. Restarts its TTL and the time to its removal. */

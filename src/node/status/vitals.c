@@ -85,6 +85,7 @@ void vitals_sample(struct vitals_sampler *sampler, const struct node_context *co
     vitals->disk_limit = atomic_load(&meters->figures[RK_FIGURE_DISK_LIMIT_BYTES]);
     vitals->data_size = context->data_size;
     vitals->delay_ms = context->delay_ms;
+    vitals->unreachable_count = context->unreachable_count;
     vitals->election_timeout_ms = options->election_timeout_ms;
     vitals->is_client_port_local = options_is_on_loopback(options->client_listen);
     vitals->is_peer_port_local = options_is_on_loopback(options->peer_listen);

@@ -222,6 +222,17 @@ START_TEST(file_wins_over_default)
 }
 END_TEST
 
+START_TEST(time_to_reap_counts_as_set_even_with_its_default_value)
+{
+    file_write(_i == 0 ? "" : "reap-critical-after = 72h");
+
+    ck_assert_int_eq(LOAD_NAMED("--config", file_name), RK_OK);
+
+    ck_assert_uint_eq(options.reap_critical_after_ms, UINT64_C(72) * 3600 * 1000);
+    ck_assert(options.is_reap_default == (_i == 0));
+}
+END_TEST
+
 START_TEST(environment_wins_over_file)
 {
     file_write("datacenter = file\nmax-inflight = 3\n");
@@ -651,6 +662,7 @@ static void accepting_tests_add(TCase *tcase)
     tcase_add_test(tcase, flag_is_given_in_either_form);
     tcase_add_test(tcase, last_of_a_repeated_flag_wins);
     tcase_add_test(tcase, file_wins_over_default);
+    tcase_add_loop_test(tcase, time_to_reap_counts_as_set_even_with_its_default_value, 0, 2);
     tcase_add_test(tcase, environment_wins_over_file);
     tcase_add_test(tcase, flag_wins_over_environment_and_file);
     tcase_add_test(tcase, environment_names_the_file);

@@ -540,6 +540,127 @@ START_TEST(removal_time_is_not_logged_below_feature_level_9)
 }
 END_TEST
 
+/* --- standbys and closed ports --- */
+
+#define STANDBY "HTTP GET http://localhost:8008/primary: 503 Service Unavailable Output: "
+#define REFUSED "HTTP GET http://localhost:8008/primary: connection refused"
+#define PROBED  "\"HTTP\":\"http://localhost:8008/primary\",\"Interval\":\"1s\""
+
+static void reap_default_set(uint32_t ms)
+{
+    feature_level_set(9);
+    options.reap_critical_after_ms = ms;
+    options.is_reap_default = true;
+}
+
+START_TEST(default_of_72_hours_keeps_a_standby_and_removes_a_crashed_instance)
+{
+    reap_default_set(72 * 60 * MINUTE_MS);
+    enroll("a", PROBED);
+    enroll("b", PROBED);
+    check_report("a", REGISTRY_CRITICAL, REFUSED);
+    check_report("b", REGISTRY_CRITICAL, STANDBY);
+    a_is_removed_after(72 * 60 * MINUTE_MS);
+    pass_ms(5 * MINUTE_MS);
+    ck_assert(shows("\"ID\":\"b\""));
+}
+END_TEST
+
+static const struct {
+    const char *output;
+    bool is_spared;
+} answers[] = {
+    {STANDBY, true},
+    {"HTTP GET /primary: 503 Output: ", true},
+    {"gRPC check localhost:1/db: serving status: NOT_SERVING", true},
+    {"gRPC check localhost:1/db: serving status: SERVICE_UNKNOWN", false},
+    {"gRPC check localhost:1: rpc error: code = Unknown desc = x: serving status: NOT_SERVING",
+     false},
+    {"HTTP GET http://localhost:503/503: 502 Bad Gateway Output: upstream: 503", false},
+    {SILENT, false},
+};
+
+START_TEST(only_the_status_of_the_answer_spares_an_instance)
+{
+    reap_default_set(MINUTE_MS);
+    enroll("a", PROBED);
+    check_report("a", REGISTRY_CRITICAL, answers[_i].output);
+    pass_ms(3 * MINUTE_MS);
+    ck_assert(shows("\"ID\":\"a\"") == answers[_i].is_spared);
+}
+END_TEST
+
+START_TEST(time_that_somebody_has_set_removes_a_standby)
+{
+    reap_default_set(2 * MINUTE_MS);
+    options.is_reap_default = _i == 0;
+    enroll("a", _i == 0 ? PROBED ",\"DeregisterCriticalServiceAfter\":\"2m\"" : PROBED);
+    check_report("a", REGISTRY_CRITICAL, REFUSED);
+    pass_ms(MINUTE_MS);
+    check_report("a", REGISTRY_CRITICAL, STANDBY);
+    a_is_removed_after(MINUTE_MS);
+}
+END_TEST
+
+START_TEST(standby_that_stops_gets_the_whole_time_also_from_later_leaders)
+{
+    reap_default_set(MINUTE_MS);
+    instances_set("db", "cut", 0, 1, SILENT); /* so that the leaders log their clocks */
+    enroll("a", PROBED);
+    check_report("a", REGISTRY_CRITICAL, REFUSED);
+    check_report("a", REGISTRY_CRITICAL, STANDBY);
+    if (_i == 2) {
+        note_registration("a");
+    }
+    pass_terms(10, 10000);
+    check_report("a", REGISTRY_CRITICAL, REFUSED);
+    if (_i == 0) {
+        a_is_removed_after(MINUTE_MS);
+    } else {
+        a_is_removed_after_a_minute_of_terms();
+    }
+}
+END_TEST
+
+START_TEST(standby_is_not_removed_for_its_other_check)
+{
+    reap_default_set(2 * MINUTE_MS);
+    expect("PUT", "/v1/agent/service/register?node=h",
+           "{\"Name\":\"web\",\"ID\":\"a\",\"Checks\":[{\"CheckID\":\"x\"," PROBED
+           "},{\"CheckID\":\"y\"," PROBED "}]}",
+           200, "");
+    check_report(_i == 0 ? "x" : "y", REGISTRY_CRITICAL, REFUSED);
+    check_report(_i == 0 ? "y" : "x", REGISTRY_CRITICAL, STANDBY);
+    pass_ms(10 * MINUTE_MS);
+    check_report(_i == 0 ? "y" : "x", REGISTRY_CRITICAL, REFUSED);
+    a_is_removed_after(2 * MINUTE_MS);
+}
+END_TEST
+
+/* An error response may come from a live instance whose database is behind the partition. */
+START_TEST(halt_does_not_cover_an_instance_whose_port_refuses)
+{
+    instances_set("web", "cut", 0, 4, SILENT);
+    instances_set("web", "ill", 0, 1, "HTTP GET http://h/: 500 Output: db: connection refused");
+    enroll("a", PROBED ",\"DeregisterCriticalServiceAfter\":\"1m\"");
+    check_report("a", REGISTRY_CRITICAL, _i == 0 ? REFUSED : SILENT);
+    if (_i == 1) {
+        pass_ms(5 * MINUTE_MS);
+        check_report("a", REGISTRY_CRITICAL, REFUSED);
+    }
+    pass_ms(MINUTE_MS - 1000);
+    ck_assert_uint_eq(instances_count(), 6);
+    pass_ms(2000);
+    ck_assert(!shows("\"ID\":\"a\""));
+    pass_ms(10 * MINUTE_MS);
+    ck_assert_uint_eq(instances_count(), 5);
+    ck_assert_uint_eq(check_clock_unreachable_count(&expiry.clock), 4);
+    instances_set("web", "cut", 0, 4, "");
+    pass_ms(1000);
+    ck_assert_uint_eq(check_clock_unreachable_count(&expiry.clock), 0);
+}
+END_TEST
+
 TEST_SUITE(check_removal)
 {
     tcase_add_checked_fixture(tcase, setup, teardown);
@@ -576,4 +697,12 @@ TEST_SUITE(check_removal)
     tcase_add_loop_test(tcase, new_leaders_continue_a_halt_unless_it_has_ended, 0, 2);
     tcase_add_test(tcase, short_terms_remove_a_large_deployment);
     tcase_add_test(tcase, removal_time_is_not_logged_below_feature_level_9);
+    tcase_add_test(tcase, default_of_72_hours_keeps_a_standby_and_removes_a_crashed_instance);
+    tcase_add_loop_test(tcase, only_the_status_of_the_answer_spares_an_instance, 0,
+                        sizeof(answers) / sizeof(answers[0]));
+    tcase_add_loop_test(tcase, time_that_somebody_has_set_removes_a_standby, 0, 2);
+    tcase_add_loop_test(tcase, standby_that_stops_gets_the_whole_time_also_from_later_leaders, 0,
+                        3);
+    tcase_add_loop_test(tcase, standby_is_not_removed_for_its_other_check, 0, 2);
+    tcase_add_loop_test(tcase, halt_does_not_cover_an_instance_whose_port_refuses, 0, 2);
 }
