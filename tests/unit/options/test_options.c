@@ -106,9 +106,9 @@ START_TEST(defaults_are_those_of_the_design)
     ck_assert_uint_eq(options.max_connections, 16384);
     ck_assert_uint_eq(options.max_pending_writes, 8192);
     ck_assert(!options.log_store_memory);
-    ck_assert(!options.lease_reads);
+    ck_assert(!options.lease_reads && !options.dev);
     ck_assert_uint_eq(options.lease_drift_percent, 1);
-    ck_assert(!options.dev);
+    ck_assert(options.is_reap_default && options.reap_critical_after_ms == 72 * 3600 * 1000);
     ck_assert_uint_eq(options.feature_level_max, RK_FEATURE_LEVEL_MAX);
     ck_assert_int_eq(options.log_level, RK_LOG_INFO);
     ck_assert_int_eq(options.log_format, RK_LOG_LOGFMT);
@@ -222,24 +222,14 @@ START_TEST(file_wins_over_default)
 }
 END_TEST
 
-START_TEST(time_to_reap_counts_as_set_even_with_its_default_value)
-{
-    file_write(_i == 0 ? "" : "reap-critical-after = 72h");
-
-    ck_assert_int_eq(LOAD_NAMED("--config", file_name), RK_OK);
-
-    ck_assert_uint_eq(options.reap_critical_after_ms, UINT64_C(72) * 3600 * 1000);
-    ck_assert(options.is_reap_default == (_i == 0));
-}
-END_TEST
-
 START_TEST(environment_wins_over_file)
 {
-    file_write("datacenter = file\nmax-inflight = 3\n");
+    file_write("datacenter = file\nmax-inflight = 3\nreap-critical-after = 72h\n");
     setenv("RAFTKV_DATACENTER", "environment", 1);
 
     ck_assert_int_eq(LOAD_NAMED("--config", file_name), RK_OK);
 
+    ck_assert(!options.is_reap_default); /* although the file has the default value */
     ck_assert_str_eq(options.datacenter, "environment");
     ck_assert_uint_eq(options.max_inflight, 3);
 }
@@ -662,7 +652,6 @@ static void accepting_tests_add(TCase *tcase)
     tcase_add_test(tcase, flag_is_given_in_either_form);
     tcase_add_test(tcase, last_of_a_repeated_flag_wins);
     tcase_add_test(tcase, file_wins_over_default);
-    tcase_add_loop_test(tcase, time_to_reap_counts_as_set_even_with_its_default_value, 0, 2);
     tcase_add_test(tcase, environment_wins_over_file);
     tcase_add_test(tcase, flag_wins_over_environment_and_file);
     tcase_add_test(tcase, environment_names_the_file);

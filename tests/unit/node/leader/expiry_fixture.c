@@ -1,5 +1,7 @@
 #include "unit/node/leader/expiry_fixture.h"
 
+#include "registry/report.h"
+
 struct options options;
 struct node_context context;
 struct check_expiry expiry;
@@ -118,6 +120,22 @@ bool update_ttl(const char *id, enum registry_status status, const char *note)
         apply(&command);
     }
     return needs_entry;
+}
+
+void check_report(const char *id, enum registry_status status, const char *output)
+{
+    const struct registry_item check = check_of(id);
+    struct rk_buf items;
+
+    rk_buf_init(&items, REGISTRY_REPORT_SIZE_MAX);
+    registry_report_put(&items, &(struct registry_report){.verb = REGISTRY_REPORT_STATUS,
+                                                          .node = check.node,
+                                                          .id = check.id,
+                                                          .modify_index = check.modify_index,
+                                                          .status = status,
+                                                          .output = bytes_of(output)});
+    apply(&(struct sm_command){.type = SM_COMMAND_CHECK_REPORT, .reports = rk_buf_bytes(&items)});
+    rk_buf_done(&items);
 }
 
 bool shows(const char *text)

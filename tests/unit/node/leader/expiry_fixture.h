@@ -44,6 +44,8 @@ void begin_term(void);
 void enroll(const char *id, const char *check);
 /* Returns true if the TTL update needed a log entry. */
 bool update_ttl(const char *id, enum registry_status status, const char *note);
+/* Applies a member's result for a check of host "h". */
+void check_report(const char *id, enum registry_status status, const char *output);
 
 struct registry_item check_of(const char *id);
 bool shows(const char *text);    /* whether the health of "web" contains this text */

@@ -1,5 +1,4 @@
 /* Instances that have been critical for long are removed, unless a network fault is likely. */
-#include "registry/report.h"
 #include "support/run.h"
 #include "unit/node/leader/expiry_fixture.h"
 
@@ -344,22 +343,6 @@ START_TEST(loss_of_over_two_thirds_halts_removals_indefinitely)
     ck_assert_uint_eq(instances_count(), strlen(orders[_i]));
 }
 END_TEST
-
-static void check_report(const char *id, enum registry_status status, const char *output)
-{
-    const struct registry_item check = check_of(id);
-    struct rk_buf items;
-
-    rk_buf_init(&items, REGISTRY_REPORT_SIZE_MAX);
-    registry_report_put(&items, &(struct registry_report){.verb = REGISTRY_REPORT_STATUS,
-                                                          .node = check.node,
-                                                          .id = check.id,
-                                                          .modify_index = check.modify_index,
-                                                          .status = status,
-                                                          .output = bytes_of(output)});
-    apply(&(struct sm_command){.type = SM_COMMAND_CHECK_REPORT, .reports = rk_buf_bytes(&items)});
-    rk_buf_done(&items);
-}
 
 START_TEST(expired_ttls_halt_removals_until_their_host_answers)
 {
