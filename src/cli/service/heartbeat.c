@@ -58,19 +58,21 @@ static void address_follow(struct heartbeat *heartbeat)
     }
 }
 
-/* An instance under the machine's address stays there, even if the proxy gets its name. */
+/* An instance under the machine's address stays there when the proxy gets its name, unless that name is drained. */
 static void name_follow(struct heartbeat *heartbeat)
 {
     struct instance *instance = &heartbeat->instance;
     const char *name = registration_node(instance->args);
+    const bool had_name = strcmp(instance->node, name) == 0;
 
-    if (rk_boottime_ms() < heartbeat->name_due_ms || strcmp(instance->node, name) != 0) {
+    if (rk_boottime_ms() < heartbeat->name_due_ms || !(had_name || instance->is_registered)) {
         return;
     }
     heartbeat->name_due_ms = rk_boottime_ms() + NAME_POLL_MS;
-    if (instance_locate(instance) && strcmp(instance->node, name) != 0) {
-        cli_note(heartbeat->child->cli, "another machine has the name %s, so %s moves to node %s",
-                 name, instance->id, instance->node);
+    if (instance_locate(instance) && had_name != (strcmp(instance->node, name) == 0)) {
+        cli_note(heartbeat->child->cli, "%s the name %s, so %s moves to node %s",
+                 had_name ? "another machine has" : "this machine is drained under", name,
+                 instance->id, instance->node);
         heartbeat->due_ms = 0;
     }
 }

@@ -415,14 +415,24 @@ static bool deregister_own(struct instance *instance)
            answer->status == HTTP_STATUS_CONFLICT;
 }
 
+static bool is_drained(struct instance *instance, const char *node)
+{
+    struct call *call = instance_call(instance, "GET", "/v1/agent/checks", NULL);
+
+    url_parameter(&call->url, "node", node);
+    url_parameter(&call->url, "filter", "CheckID==`_node_maintenance`");
+    return call_send(call) && json_object_size(call_json(call)) > 0;
+}
+
 /* If the instance cannot be removed from the previous node, it expires there. */
 bool instance_locate(struct instance *instance)
 {
-    const bool has_name =
-        instance->is_registered && strcmp(instance->node, registration_node(instance->args)) == 0;
+    const char *name = registration_node(instance->args);
+    const bool wants_name = instance->is_registered &&
+                            (strcmp(instance->node, name) == 0 || is_drained(instance, name));
     const char *node =
         registration_node_choose(instance_call(instance, "GET", "", NULL), instance->args,
-                                 has_name ? NULL : instance->id, false);
+                                 wants_name ? NULL : instance->id, false);
 
     if (node != NULL && strcmp(node, instance->node) != 0) {
         if (instance->may_be_registered) {
