@@ -11,7 +11,7 @@ scrape_configs:
     # If the cluster uses TLS:
     # scheme: https
     # tls_config: {ca_file: /etc/prometheus/raftkv-ca.pem}
-    # If ACLs are enabled, supply a token with operator:read, and with app:read so that alerts name their apps:
+    # If ACLs are enabled, supply a token with operator:read, and with app:read and service:read so that alerts have names:
     # authorization: {credentials_file: /etc/prometheus/raftkv.token}
     static_configs:
       # List the client address of every node. Do not scrape through a load balancer.

@@ -475,6 +475,97 @@ tests:
               runbook: docs/operations/encryption.md#members-without-a-key
       - {eval_time: 60m, alertname: RaftKVMemberNotEncrypted}
 
+  - name: RaftKVServiceDown without names, then for one service and a second, then with one unnamed
+    interval: 1m
+    input_series:
+      - series: raftkv_services_down{job="raftkv",instance="a"}
+        values: 0x9 1x9 1x9 2x9 3x9 0x10
+      - series: raftkv_service_down{job="raftkv",instance="a",service_name="web"}
+        values: _x20 1x29 stale
+      - series: raftkv_service_down{job="raftkv",instance="a",service_name="db"}
+        values: _x30 1x19 stale
+      - series: raftkv_services_down{job="raftkv",instance="b"}
+        values: 0x9 1x9 1x9 2x9 3x9 0x10
+      - series: raftkv_service_down{job="raftkv",instance="b",service_name="web"}
+        values: _x20 1x29 stale
+      - series: raftkv_service_down{job="raftkv",instance="b",service_name="db"}
+        values: _x30 1x19 stale
+    alert_rule_test:
+      - {eval_time: 11m, alertname: RaftKVServiceDown}
+      - eval_time: 12m
+        alertname: RaftKVServiceDown
+        exp_alerts:
+          - exp_labels: {job: raftkv, severity: critical}
+            exp_annotations:
+              summary: A service has no healthy instance
+              runbook: docs/operations/monitoring.md#services
+      - eval_time: 29m
+        alertname: RaftKVServiceDown
+        exp_alerts:
+          - exp_labels: {job: raftkv, service_name: web, severity: critical}
+            exp_annotations:
+              summary: web has no healthy instance
+              runbook: docs/operations/monitoring.md#services
+      - eval_time: 39m
+        alertname: RaftKVServiceDown
+        exp_alerts:
+          - exp_labels: {job: raftkv, service_name: web, severity: critical}
+            exp_annotations:
+              summary: web has no healthy instance
+              runbook: docs/operations/monitoring.md#services
+          - exp_labels: {job: raftkv, service_name: db, severity: critical}
+            exp_annotations:
+              summary: db has no healthy instance
+              runbook: docs/operations/monitoring.md#services
+      - eval_time: 49m
+        alertname: RaftKVServiceDown
+        exp_alerts:
+          - exp_labels: {job: raftkv, service_name: web, severity: critical}
+            exp_annotations:
+              summary: web has no healthy instance
+              runbook: docs/operations/monitoring.md#services
+          - exp_labels: {job: raftkv, service_name: db, severity: critical}
+            exp_annotations:
+              summary: db has no healthy instance
+              runbook: docs/operations/monitoring.md#services
+          - exp_labels: {job: raftkv, severity: critical}
+            exp_annotations:
+              summary: A service has no healthy instance
+              runbook: docs/operations/monitoring.md#services
+      - {eval_time: 51m, alertname: RaftKVServiceDown}
+
+  - name: RaftKVServiceDown lasts through an election, and ignores a member that is cut off
+    interval: 1m
+    input_series:
+      - series: raftkv_raft_has_leader{job="raftkv",instance="a"}
+        values: 1x9 0 1x20
+      - series: raftkv_services_down{job="raftkv",instance="a"}
+        values: 1x19 0x10
+      - series: raftkv_service_down{job="raftkv",instance="a",service_name="web"}
+        values: 1x19 stale
+      - series: raftkv_raft_has_leader{job="raftkv",instance="b"}
+        values: 1x4 0x25
+      - series: raftkv_services_down{job="raftkv",instance="b"}
+        values: 1x30
+      - series: raftkv_service_down{job="raftkv",instance="b",service_name="web"}
+        values: 1x30
+    alert_rule_test:
+      - eval_time: 10m
+        alertname: RaftKVServiceDown
+        exp_alerts:
+          - exp_labels: {job: raftkv, service_name: web, severity: critical}
+            exp_annotations:
+              summary: web has no healthy instance
+              runbook: docs/operations/monitoring.md#services
+      - eval_time: 11m
+        alertname: RaftKVServiceDown
+        exp_alerts:
+          - exp_labels: {job: raftkv, service_name: web, severity: critical}
+            exp_annotations:
+              summary: web has no healthy instance
+              runbook: docs/operations/monitoring.md#services
+      - {eval_time: 21m, alertname: RaftKVServiceDown}
+
   - name: RaftKVAppBroken without names, then for an old app and a new one, then with one unnamed
     interval: 1m
     input_series:

@@ -233,6 +233,20 @@ groups:
           summary: "No backup has been taken in the last 26 hours"
           runbook: docs/operations/backup-and-restore.md#missing-backups
 
+      # One alert for each service, and one without a name if a node counts more services than it names, for example because
+      # the token of Prometheus lacks service:read. A node that is cut off has an outdated catalog, and is ignored.
+      - alert: RaftKVServiceDown
+        expr: |
+          max without (instance, pod, node) (
+            (raftkv_service_down
+              or raftkv_services_down > 0 unless raftkv_services_down <= count without (service_name) (raftkv_service_down))
+            unless ignoring (service_name) max_over_time(raftkv_raft_has_leader[1m]) == 0)
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ or $labels.service_name "A service" }} has no healthy instance'
+          runbook: docs/operations/monitoring.md#services
+
       # The following rules raise one alert for each app. Their second part raises one without a name if a node counts more
       # apps than it names, for example because the token of Prometheus lacks app:read.
       - alert: RaftKVAppBroken

@@ -111,6 +111,7 @@ enum rk_figure {
     RK_FIGURE_ROLLOUTS_PAUSED,
     RK_FIGURE_ROLLOUTS_FAILED,
     RK_FIGURE_ROLLOUTS_STUCK,
+    RK_FIGURE_SERVICES_DOWN,
     RK_FIGURES,
 };
 
@@ -125,6 +126,19 @@ struct rk_app_alerts {
         uint64_t version;  /* 0: none */
         uint64_t index;    /* of the log; the highest ones are kept if there are too many */
     } items[RK_APP_ALERTS_MAX];
+};
+
+enum { RK_SERVICES_MAX = 500, RK_SERVICE_NAME_SIZE = 256 };
+enum { RK_HEALTH_PASSING, RK_HEALTH_WARNING, RK_HEALTH_CRITICAL, RK_HEALTH_DRAINED, RK_HEALTHS };
+
+/* The services that the metrics name. */
+struct rk_services {
+    uint32_t count;
+    struct rk_service_health {
+        char name[RK_SERVICE_NAME_SIZE];
+        uint32_t counts[RK_HEALTHS]; /* of instances */
+        bool is_down;
+    } items[RK_SERVICES_MAX];
 };
 
 struct rk_buf;
@@ -156,8 +170,9 @@ struct rk_meters {
     uint64_t keep_due_us; /* used only by the node thread */
     pthread_mutex_t lock;
     struct rk_meters_values *kept[2]; /* older and newer saved totals; protected by `lock` */
-    /* Protected by `lock`, which also keeps the figures of apps consistent with it. */
+    /* Protected by `lock`, which also keeps the figures of apps and services consistent with them. */
     struct rk_app_alerts app_alerts;
+    struct rk_services services;
     struct rk_meter *meters[]; /* node, disk, HTTP loops */
 };
 

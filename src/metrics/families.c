@@ -66,6 +66,28 @@ static void walk_apps(struct walk *walk)
     }
 }
 
+static void walk_services(struct walk *walk)
+{
+    static const char *const words[RK_HEALTHS] = {"passing", "warning", "critical", "maintenance"};
+    const struct rk_services *all = &walk->reading->services;
+
+    begin(walk, (struct metrics_family){"raftkv_service_health", METRICS_GAUGE, METRICS_WHOLE,
+                                        "Number of instances of each service, by status."});
+    for (const struct rk_service_health *it = all->items; it < all->items + all->count; it++) {
+        for (uint32_t i = 0; i < RK_HEALTHS; i++) {
+            const uint64_t value = i == 0 || it->counts[i] > 0 ? it->counts[i] : METRIC_ABSENT;
+            add(walk, (struct metrics_series){{{"service_name", it->name}, {"status", words[i]}},
+                                              .value = value});
+        }
+    }
+    begin(walk, (struct metrics_family){"raftkv_service_down", METRICS_GAUGE, METRICS_WHOLE,
+                                        "1 for each service that has no healthy instance."});
+    for (const struct rk_service_health *it = all->items; it < all->items + all->count; it++) {
+        add(walk, (struct metrics_series){.labels = {{"service_name", it->name}},
+                                          .value = it->is_down ? 1 : METRIC_ABSENT});
+    }
+}
+
 static void walk_peers(struct walk *walk)
 {
     for (uint32_t i = 0; i < PEER_METRICS_COUNT; i++) {
@@ -153,6 +175,7 @@ void metrics_walk(const struct metrics_reading *reading, const struct metrics_fo
     walk_info(&walk);
     walk_values(&walk);
     walk_apps(&walk);
+    walk_services(&walk);
     walk_peers(&walk);
     walk_answers(&walk);
     walk_threads(&walk);

@@ -46,6 +46,7 @@ enum metric {
     METRIC_DELAY_MS,
     METRIC_HOSTS,
     METRIC_SERVICES,
+    METRIC_SERVICES_DOWN,
     METRIC_INSTANCES,
     METRIC_CHECKS_PASSING,
     METRIC_CHECKS_WARNING,
@@ -123,6 +124,7 @@ struct metrics_reading {
     uint64_t wall_ms; /* Unix time */
     uint64_t values[METRICS_COUNT];
     struct rk_app_alerts app_alerts;
+    struct rk_services services;
     uint32_t peers_count;
     struct metrics_peer peers[RAFT_MEMBERS_MAX];
     uint32_t answers_count;

@@ -77,6 +77,8 @@ const struct metrics_row metrics_rows[METRICS_COUNT] = {
     [METRIC_HOSTS] = {GAUGE("raftkv_hosts", WHOLE, "Number of registered catalog nodes.")},
     [METRIC_SERVICES] = {GAUGE("raftkv_services", WHOLE,
                                "Number of distinct registered service names.")},
+    [METRIC_SERVICES_DOWN] = {GAUGE("raftkv_services_down", WHOLE,
+                                    "Number of services that have no healthy instance.")},
     [METRIC_INSTANCES] = {GAUGE("raftkv_service_instances", WHOLE,
                                 "Number of registered service instances.")},
     [METRIC_CHECKS_PASSING] = {GAUGE("raftkv_checks", WHOLE, "Number of registered health checks."),

@@ -11,6 +11,7 @@
 #include "node/apps/census.h"
 #include "node/apps/merges.h"
 #include "node/apps/rollouts.h"
+#include "node/apps/service_census.h"
 #include "node/bootstrap/bootstrap.h"
 #include "node/common/completions.h"
 #include "node/common/context.h"
@@ -79,6 +80,7 @@ struct node {
     struct app_merges merges;
     struct app_rollouts rollouts;
     struct app_census census;
+    struct service_census service_census;
 
     struct node_writes writes;
     struct node_reads reads;

@@ -133,6 +133,8 @@ static void apps_turn(struct node *node)
     context->is_turn_due |=
         app_census_turn(&node->census, root, context->now_ms,
                         cluster_time_ms(&node->log.time, context->now_ms), node->status.meters);
+    context->is_turn_due |=
+        service_census_turn(&node->service_census, root, context->now_ms, node->status.meters);
 }
 
 /* Applies what has committed, and finishes the work that was waiting for it. */

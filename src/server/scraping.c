@@ -123,6 +123,7 @@ static void read_figures(const struct rk_meters *meters, uint64_t *values)
         [RK_FIGURE_ROLLOUTS_PAUSED] = METRIC_ROLLOUTS_PAUSED,
         [RK_FIGURE_ROLLOUTS_FAILED] = METRIC_ROLLOUTS_FAILED,
         [RK_FIGURE_ROLLOUTS_STUCK] = METRIC_ROLLOUTS_STUCK,
+        [RK_FIGURE_SERVICES_DOWN] = METRIC_SERVICES_DOWN,
     };
 
     for (uint32_t i = 0; i < RK_FIGURES; i++) {
@@ -134,13 +135,18 @@ static void read_figures(const struct rk_meters *meters, uint64_t *values)
     }
 }
 
-/* The permission to read metrics does not cover the names of apps. */
-static void read_app_alerts(const struct rk_app_alerts *all, const struct api_access *access,
-                            struct rk_app_alerts *shown)
+/* The permission to read metrics does not cover the names of apps and services. */
+static void read_names(const struct rk_meters *all, const struct api_access *access,
+                       struct metrics_reading *shown)
 {
-    for (uint32_t i = 0; i < all->count; i++) {
-        if (access_shows(access, ACL_APP, rk_bytes_of(all->items[i].name))) {
-            shown->items[shown->count++] = all->items[i];
+    for (uint32_t i = 0; i < all->app_alerts.count; i++) {
+        if (access_shows(access, ACL_APP, rk_bytes_of(all->app_alerts.items[i].name))) {
+            shown->app_alerts.items[shown->app_alerts.count++] = all->app_alerts.items[i];
+        }
+    }
+    for (uint32_t i = 0; i < all->services.count; i++) {
+        if (access_shows(access, ACL_SERVICE, rk_bytes_of(all->services.items[i].name))) {
+            shown->services.items[shown->services.count++] = all->services.items[i];
         }
     }
 }
@@ -266,7 +272,7 @@ static struct scrape *scrape_new(struct scraping *scraping, const struct api_acc
     read_busy_poll(reading->values);
     rk_meters_lock(meters);
     read_figures(meters, reading->values);
-    read_app_alerts(&meters->app_alerts, access, &reading->app_alerts);
+    read_names(meters, access, reading);
     rk_meters_unlock(meters);
     read_meters(meters, &scrape->answers, reading);
     read_state(scraping, reading->values);

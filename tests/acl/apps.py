@@ -102,6 +102,20 @@ def test_timeline_names_instances_only_if_all_are_visible():
     done(every, "GET", "apps/timeline/told?expanded")
 
 
+def test_metrics_name_only_the_services_that_the_token_may_read():
+    for name in "green", "grey":
+        done(ROOT, "PUT", "agent/service/register", {"Name": name, "Check": {"TTL": "1h"}})
+    wait_for("the series", lambda: 'down{service_name="grey"' in ask(ROOT, "GET", "/metrics").text)
+    for path in "/metrics", "agent/metrics":
+        for shown, hidden in ("green", "grey"), ("grey", "green"):
+            team = Token(rules("agent_prefix  read", f"service {shown} read"))
+            assert f'"{hidden}"' not in expect(200, f'"{shown}"', team, "GET", path).text
+        totals = expect(200, "raftkv_services_down", Token('operator = "read"'), "GET", path)
+        assert "service_name" not in totals.text
+    for name in "green", "grey":
+        done(ROOT, "PUT", f"agent/service/deregister/{name}")
+
+
 def test_metrics_and_causes_name_only_what_the_token_may_read():
     for name in "red", "blue":
         define(name)

@@ -9,6 +9,6 @@ cluster_new 1
 cluster_start
 catalog_wait
 helper register "${CLIENT[1]}" 1000 3
-shows_wait 1 'raftkv_services 1000' 'raftkv_checks{status="passing"} 1000'
+shows_wait 1 'raftkv_services 1000' 'raftkv_checks{status="passing"} 1000' 'raftkv_services_down 1000'
 helper cost "${CLIENT[1]}"
 finish

@@ -34,7 +34,7 @@ holds() {
 firing_are() {
     query 'ALERTS{alertstate="firing",
         alertname!~"RaftKV(SlowDisk|ThreadBusy|DiskFillingUp|FrequentElections|Restarted)"}' || return 1
-    jq -r '.data.result[].metric | .alertname[6:] + " " + (.peer // .instance)' <<<"$BODY" | sort >"$WORK/now-firing.log"
+    jq -r '.data.result[].metric | .alertname[6:] + " " + (.peer // .service_name // .instance)' <<<"$BODY" | sort >"$WORK/now-firing.log"
     [ "$(cat "$WORK/now-firing.log")" = "$(printf '%s\n' "$@" | sort)" ]
 }
 
@@ -46,7 +46,18 @@ expect_firing() {
 
 wait_for 30 "all are scraped" holds 'count(count_over_time(raftkv_ready[1m]) > 6) == 3'
 expect_firing "healthy"
+
+for service in web drained; do
+    http PUT "$(url 1)/v1/agent/service/register" -d "{\"Name\": \"$service\", \"Check\": {\"TTL\": \"1h\"}}"
+    expect_status 200
+done
+http PUT "$(url 1)/v1/agent/service/maintenance/drained?enable=true"
+expect_firing "services down" "ServiceDown web"
 helper dashboard "$prometheus"
+missing=$(sed -n 's/^  expr: \(absent(raftkv_service_health.*\)/\1/p' "$TOP/docs/operations/monitoring.md")
+! holds "$missing" || fail "the manual's rule misses a service that exists"
+http PUT "$(url 1)/v1/agent/service/deregister/web"
+wait_for 30 "the manual's rule finds that the service has gone" holds "$missing"
 
 leader_wait
 first=$LEADER
