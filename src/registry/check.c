@@ -76,11 +76,13 @@ static void tally_key(struct registry_key *key, uint8_t order, enum registry_kin
     registry_key_add(key, (struct rk_bytes){.data = &kind, .size = 1});
 }
 
-/* Adjusts the counter in the entry's flags, and deletes the entry when it reaches 0. */
-static void count_add(struct omap *orders, struct rk_bytes key, int by)
+/* Adjusts the counter in the entry's flags, and deletes the entry when it reaches 0. An entry keeps the time of its creation. */
+static void count_add(struct registry *registry, struct rk_bytes key, int by)
 {
+    struct omap *orders = &registry->orders;
     const struct omap_item *item = omap_find(orders->root, key);
-    struct omap_entry entry = {.key = key};
+    struct omap_entry entry = {
+        .key = key, .create_index = registry->wall_ms, .lock_index = registry->epoch_ms};
 
     if (item != NULL) {
         omap_item_read(item, &entry);
@@ -103,7 +105,7 @@ static void tally_add(struct registry *registry, uint8_t order, const struct reg
     registry_key_add(&key, check->node);
     registry_key_part(&key);
     registry_key_add(&key, service);
-    count_add(&registry->orders, registry_key_bytes(&key), by);
+    count_add(registry, registry_key_bytes(&key), by);
 }
 
 bool registry_check_is_vital(const struct registry_item *check)
@@ -120,7 +122,7 @@ static void failing_add(struct registry *registry, const struct registry_item *c
     registry_key_add(&key, check->node);
     registry_key_part(&key);
     registry_key_add(&key, check->id);
-    count_add(&registry->orders, registry_key_bytes(&key), by);
+    count_add(registry, registry_key_bytes(&key), by);
 }
 
 void registry_tally_add(struct registry *registry, const struct registry_item *item, int by)

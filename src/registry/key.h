@@ -20,6 +20,8 @@
  * The modify index of an `s` entry in `orders` tracks the instance, its node, its checks, and the removal
  * of the preceding instance. It is not replicated: see registry_walk_service_unchanged().
  *
+ * A `b`, `f` or `j` entry keeps the registry's wall_ms and epoch_ms of its creation as create_index and lock_index.
+ *
  * Rows that begin with `a` are ACL objects (acl/store.h), and such orders are their index (acl/links.h). The row `xs`
  * belongs to acl/secret_prefixes.h.
  *

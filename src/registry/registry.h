@@ -31,6 +31,8 @@ struct registry {
     struct omap orders;
     bool has_touched;     /* see registry_entry_end() */
     raft_index acl_index; /* index of the last ACL change; 0 before ACL bootstrap */
+    uint64_t wall_ms;     /* Unix time of the entry that is being applied; 0: unknown */
+    uint64_t epoch_ms; /* wall_ms less cluster time, which downtime and steps of the clock change */
     /* Called when a check is stored as critical or is removed. It must not modify the registry. May be
      * NULL. */
     void (*on_check_lost)(void *owner, const struct registry_item *check);

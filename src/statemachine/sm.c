@@ -11,6 +11,7 @@
 #include "statemachine/schemas.h"
 #include "statemachine/sm_internal.h"
 #include "statemachine/txn.h"
+#include "statemachine/versions/versions.h"
 
 enum { SLICE_BYTES = 2 << 20 };
 
@@ -146,6 +147,9 @@ static enum rk_status entry_begin(struct sm *sm, const struct sm_place *place,
     ret->index = place->index;
     sm_restore_pass(sm, place, &decoded);
     sm_versions_begin_entry(&sm->versions, place, sm->feature_level);
+    const struct sm_versions_state *clock = &sm->versions.state;
+    sm->registry.wall_ms = clock->is_enabled ? sm_versions_wall_ms(clock, place->time_ms) : 0;
+    sm->registry.epoch_ms = clock->wall_ms - clock->wall_set_ms;
     sm_apps_begin_entry(&sm->apps, place->index, place->time_ms, sm->feature_level);
     sm_apply_command(sm, place, &decoded, ret);
     return RK_OK;

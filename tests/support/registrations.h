@@ -73,7 +73,7 @@ static inline void registration_check(struct registration_parts *parts,
     it->checks = rk_buf_bytes(&parts->checks);
 }
 
-/* The digest of a registry's orders without the change marks of instances, which are not replicated. */
+/* The digest of a registry's orders without the change marks of instances and the times of failures, which are not replicated. */
 static inline uint64_t orders_digest(const struct omap_node *orders)
 {
     struct omap_entry entry;
@@ -84,6 +84,9 @@ static inline uint64_t orders_digest(const struct omap_node *orders)
         omap_item_read(at.item, &entry);
         if (*entry.key.data == REGISTRY_ORDER_SERVICE) {
             entry.modify_index = 0;
+        }
+        if (memchr("bfj", *entry.key.data, 3) != NULL) {
+            entry.create_index = entry.lock_index = 0;
         }
         digest += omap_entry_hash(&entry);
     }
