@@ -4154,6 +4154,7 @@ paths:
         - $ref: "#/components/parameters/service"
         - $ref: "#/components/parameters/tag"
         - $ref: "#/components/parameters/passing"
+        - $ref: "#/components/parameters/expanded_in_health"
         - $ref: "#/components/parameters/near"
         - $ref: "#/components/parameters/node-meta"
         - $ref: "#/components/parameters/filter"
@@ -4204,7 +4205,7 @@ paths:
       summary: List the instances of all services with their health
       description: |
         RaftKV extension. Returns all registered instances, sorted by service, in the format of
-        `GET /v1/health/service/{service}`. The built-in `consul` service is omitted.
+        `GET /v1/health/service/{service}?expanded`. The built-in `consul` service is omitted.
       parameters:
         - $ref: "#/components/parameters/stale"
         - $ref: "#/components/parameters/consistent"
@@ -8863,6 +8864,13 @@ components:
       schema:
         type: boolean
         enum: [true]
+    expanded_in_health:
+      name: expanded
+      in: query
+      description: RaftKV extension. Adds `FailingSince` to the instances that are failing.
+      allowEmptyValue: true
+      schema:
+        type: boolean
     expanded_in_timeline:
       name: expanded
       in: query
@@ -12483,6 +12491,12 @@ components:
         Node: {$ref: "#/components/schemas/NodeEntry"}
         Service: {$ref: "#/components/schemas/ServiceEntry"}
         Checks: {$ref: "#/components/schemas/Checks"}
+        FailingSince:
+          type: string
+          format: date-time
+          description: |
+            RaftKV extension, only with `?expanded` and in `GET /v1/health/instances`. The time at which the instance
+            began to fail. Omitted if no check other than maintenance is critical, or if this member does not know the time.
     AgentHealth:
       type: object
       required: [AggregatedStatus, Service, Checks]

@@ -3,7 +3,7 @@ import { readJson } from './api.js';
 import { healthLabel, rankOf, STATES } from './catalog.js';
 import { copy } from './dialog.js';
 import { button, div, h, span, tags } from './dom.js';
-import { matches, visible } from './format.js';
+import { dateTime, matches, visible } from './format.js';
 import { isMaintenance } from './health.js';
 import { endMaintenance, remove, startMaintenance } from './service_actions.js';
 import { Table } from './table.js';
@@ -41,11 +41,11 @@ export function copyButton(text) {
   return h('button', { class: 'copy mono', title: 'Copy', 'aria-label': `Copy ${text}`, click: () => copy(text) }, visible(text));
 }
 
-/** @param {Check[]} checks */
-export function checkOutput(checks) {
+/** @param {Check[]} checks @param {string} [since] */
+export function checkOutput(checks, since) {
   const lines = checks.filter((check) => check.Status !== 'passing')
     .map((check) => `${check.Name}: ${(check.Output || check.Notes || check.Status).trim()}`);
-  return lines.length > 0 && h('pre', { class: 'output' }, lines.join('\n'));
+  return lines.length > 0 && h('pre', { class: 'output' }, [...since ? [`Failing since ${dateTime(since)}`] : [], ...lines].join('\n'));
 }
 
 /** @param {Instance} instance */
@@ -62,7 +62,7 @@ function cellsOf(instance, hasService) {
   const name = hasService ? span('', h('a', { class: 'title', href: linkTo('services', { service }) }, visible(service)),
     id !== service && span('muted', ` ${visible(id)}`)) : h('strong', {}, visible(id));
   return [name, healthLabel(instance), copyButton(addressOf(instance)), h('a', { href: linkTo('nodes', { node }) }, visible(node)),
-    tags(labelsOf(instance)), actionsOf(instance), checkOutput(instance.Checks)];
+    tags(labelsOf(instance)), actionsOf(instance), checkOutput(instance.Checks, instance.FailingSince)];
 }
 
 /** @param {{hasService: boolean}} options whether each row names its service @returns {Table<Instance>} */

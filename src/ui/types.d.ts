@@ -25,6 +25,7 @@ interface Instance {
     Tags: string[] | null; Meta: Record<string, string> | null;
   };
   Checks: Check[];
+  FailingSince?: string;
 }
 
 /** `Flags` is text here: a JavaScript number does not hold 64 bits. */

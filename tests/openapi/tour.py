@@ -144,6 +144,7 @@ class Tour:
         for status, code in ("passing", 200), ("warning", 429), ("critical", 503):
             self.send("PUT", "agent/service/register",
                       {"Name": status, "Check": {"TTL": "1h", "Status": status}})
+            self.get(f"health/service/{status}?expanded")
             for path in f"id/{status}", f"name/{status}", f"name/{status}?format=text":
                 self.send("GET", f"agent/health/service/{path}", status=code)
 

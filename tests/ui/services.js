@@ -13,6 +13,7 @@ exports['failing instances come first, are found by meta, copied and removed'] =
   await page.sees('tbody tr:only-child', 'alive');
   await node.register('post', { ...mail, ID: 'ghost' }, 'critical', 'connection refused');
   await page.sees('tbody tr:first-child .output', 'connection refused');
+  await page.sees('tbody tr:first-child .output', 'Failing since 20');
   await browser.send('Browser.grantPermissions', { permissions: ['clipboardReadWrite', 'clipboardSanitizedWrite'] });
   await page.evaluate('void (window.clipboard = navigator.clipboard)');
   await page.click('.copy');

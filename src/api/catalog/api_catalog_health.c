@@ -22,6 +22,9 @@ static void health_render(struct catalog_list *list, const struct catalog_instan
     catalog_item_begin(list);
     rk_json_object_begin(json);
     const uint64_t status = catalog_health_render(json, list->datacenter, &list->root, instance);
+    if (list->wants.is_expanded && status == REGISTRY_CRITICAL) {
+        catalog_failure_render(json, &list->root, instance);
+    }
     rk_json_object_end(json);
     if (list->wants.is_passing && status != REGISTRY_PASSING) {
         catalog_item_take_back(list);
@@ -255,7 +258,7 @@ const struct api_route catalog_health_routes[] = {
      .rest_is_name = true,
      .rest_missing = "Missing service name",
      .parameters = PARAMETERS_CATALOG | PARAMETER(tag) | PARAMETER(passing) | PARAMETER(near) |
-                   PARAMETER(node_meta) | PARAMETER(filter),
+                   PARAMETER(node_meta) | PARAMETER(filter) | PARAMETER(expanded),
      .filter = FILTER_SHAPE_HEALTH,
      .topic = SM_TOPIC_SERVICE_LOOKUP,
      .data = API_DATA_SERVICE,

@@ -1,8 +1,11 @@
 #include "api/catalog/catalog_render.h"
 
 #include "api/catalog/catalog_checks.h"
+#include "api/timestamp.h"
 #include "base/le.h"
+#include "base/min.h"
 #include "base/net/network.h"
+#include "registry/check.h"
 #include "registry/ports.h"
 
 const char *catalog_status_text(uint64_t status)
@@ -267,4 +270,24 @@ uint64_t catalog_health_render(struct rk_json *json, const char *datacenter,
     }
     rk_json_array_end(json);
     return worst;
+}
+
+void catalog_failure_render(struct rk_json *json, const struct sm_root *root,
+                            const struct catalog_instance *instance)
+{
+    const uint64_t epoch_ms = root->versions.state.wall_ms - root->versions.state.wall_set_ms;
+    const struct registry_item *service = NULL;
+    struct registry_item it;
+    struct catalog_checks checks;
+    uint64_t ms = UINT64_MAX;
+
+    for (catalog_checks_begin(&checks, root, instance);
+         catalog_checks_next(&checks, &it, &service);) {
+        if (catalog_check_status(&it) == REGISTRY_CRITICAL && !registry_check_is_maintenance(&it)) {
+            ms = rk_min_u64(ms, registry_failing_since_ms(&root->registry, &it, epoch_ms));
+        }
+    }
+    if (ms != 0 && ms != UINT64_MAX) {
+        timestamp_render(json, "FailingSince", ms);
+    }
 }

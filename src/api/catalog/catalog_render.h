@@ -23,6 +23,9 @@ void catalog_instance_render(struct rk_json *json, const char *datacenter,
 /* The members of an element of health/service, without the braces. Returns the worst status of its checks. */
 uint64_t catalog_health_render(struct rk_json *json, const char *datacenter,
                                const struct sm_root *root, const struct catalog_instance *instance);
+/* Adds FailingSince to such an element if a check other than maintenance is critical, and the time is known. */
+void catalog_failure_render(struct rk_json *json, const struct sm_root *root,
+                            const struct catalog_instance *instance);
 /* An element of health/checks. `service` is NULL for a node check. */
 void catalog_check_render(struct rk_json *json, const struct registry_item *check,
                           const struct registry_item *service);

@@ -24,6 +24,7 @@ void catalog_wants_init(struct catalog_wants *wants, const struct api_call *call
     values_take(call, API_PARAMETER_node_meta, &wants->node_meta);
     wants->access = call->access;
     wants->is_passing = call->parameters.passing;
+    wants->is_expanded = call->parameters.expanded;
 }
 
 void catalog_wants_done(struct catalog_wants *wants)

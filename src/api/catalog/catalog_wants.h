@@ -11,6 +11,7 @@ struct catalog_wants {
     struct rk_buf tags;      /* a list (registry/record.h) */
     struct rk_buf node_meta; /* a list of "key:value" */
     bool is_passing;
+    bool is_expanded;
     struct api_access *access; /* borrowed from the call; hidden items never match */
 };
 

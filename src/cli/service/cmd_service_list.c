@@ -9,6 +9,7 @@
 #include "cli/reply.h"
 #include "cli/service/registration.h"
 #include "cli/service/service_row.h"
+#include "cli/terminal.h"
 
 enum { CELL_SIZE = 1024, TABLE_SIZE_MAX = 64 << 20 };
 
@@ -106,6 +107,9 @@ enum cli_exit cmd_service_instances(struct cli *cli, const struct args *args)
     struct call call = call_begin(cli, "GET", "/v1/health/service/", args->words[2]);
 
     filters_append(&call.url, args);
+    if (cli->json || terminal_is_output()) { /* scripts compare the STATUS column */
+        url_query(&call.url, "expanded");
+    }
     return listing_run(call, args, instances_print);
 }
 

@@ -31,6 +31,22 @@ for i in 1 2 3; do
     lists "$i" api ""
 done
 
+# Every member knows since when an instance has been failing. Consul's response and the piped table keep their form.
+instances() {
+    "$RK_BUILD/raftkv" service instances api --addr "$(url "$1")" "${@:2}"
+}
+since=$(instances 1 --json | jq -r '.[0].FailingSince')
+age_s=$(($(date +%s) - $(date -d "$since" +%s || echo 0)))
+((age_s >= -2 && age_s < 120)) || fail "failing since $since"
+for i in 2 3; do
+    [ "$(instances $i --json | jq -r '.[0].FailingSince')" = "$since" ] || fail "node $i has another time"
+done
+script -qec "$RK_BUILD/raftkv service instances api --addr $(url 1)" "$WORK/terminal" >"$WORK/null" </dev/null
+grep -q " critical since $since " "$WORK/terminal" || fail "on a terminal: $(cat "$WORK/terminal")"
+[ "$(instances 1 | cut -f 4 | xargs)" = "STATUS critical" ] || fail "in a pipe: $(instances 1)"
+http GET "$(url 1)/v1/health/service/api"
+[ "$(jq -c '.[0] | keys' <<<"$BODY")" = '["Checks","Node","Service"]' ] || fail "without ?expanded: $BODY"
+
 # Start a blocking query per service, at a node other than the one that gets the writes.
 declare -A WAITS=()
 for service in web api; do
@@ -60,7 +76,9 @@ http PUT "$(url 3)/v1/agent/service/deregister/job"
 expect_status 200
 lists 1 job ""
 
+registers 1 web h3 critical
 curl -sf --noproxy '*' -o "$WORK/backup" "$(url 1)/v1/snapshot" || fail "no backup"
+registers 1 web h3 passing
 "$RK_BUILD/raftkv" snapshot inspect "$WORK/backup" | grep -qx 'services        4' || fail "not 4 services in it"
 for i in 1 2 3; do
     node_stop "$i"
@@ -77,8 +95,11 @@ lists 1 web "h2 h3"
 http PUT "$(url 2)/v1/snapshot" -T "$WORK/backup"
 expect_status 200
 for i in 1 2 3; do
-    lists "$i" web "h1 h2 h3"
+    lists "$i" web "h1 h2"
     lists "$i" api h1
+    http GET "$(url "$i")/v1/health/service/web?expanded"
+    [ "$(jq -c '.[2] | [.Checks[0].Status, .FailingSince]' <<<"$BODY")" = '["critical",null]' ] ||
+        fail "a failure from a backup has a time: $BODY"
 done
 
 # Services on a member keep its address after it is removed, and in a backup.

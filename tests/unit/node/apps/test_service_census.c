@@ -1,5 +1,8 @@
-/* The health of services on a whole node, as its metrics count it. */
+/* The health of services on a whole node: its metrics, and the time at which an instance began to fail. */
+#include "api/catalog/catalog_render.h"
+#include "api/timestamp.h"
 #include "registry/check.h"
+#include "registry/report.h"
 #include "support/registrations.h"
 #include "unit/node/apps/apps_fixture.h"
 
@@ -135,6 +138,126 @@ START_TEST(services_that_are_down_are_named_when_there_are_too_many)
 }
 END_TEST
 
+/* -- the start of a failure -- */
+
+static void history_enable(void)
+{
+    fixture.wall_ms = UINT64_C(1800000000000);
+    commit_command(&(struct sm_command){.type = SM_COMMAND_VERSIONS_CONFIG,
+                                        .versions_config = {.fields = SM_VERSIONS_FIELD_ENABLED,
+                                                            .is_enabled = true,
+                                                            .wall_ms = fixture.wall_ms}});
+}
+
+/* Lets both clocks advance, and returns the time. */
+static uint64_t later(void)
+{
+    for (uint32_t i = 0; i < 100; i++) {
+        fixture.wall_ms += 10;
+        run_for(10);
+    }
+    return fixture.wall_ms;
+}
+
+/* Of the first instance of web. 0: no time is shown. */
+static void expect_since(uint64_t since_ms)
+{
+    struct catalog_instances instances;
+    struct catalog_instance instance;
+    char time[TIMESTAMP_SIZE];
+    char expected[2 * TIMESTAMP_SIZE];
+    struct rk_json json;
+    struct rk_buf buf;
+
+    timestamp_format(since_ms, time);
+    (void)snprintf(expected, sizeof(expected), "{\"FailingSince\":\"%s\"}", time);
+    rk_buf_init(&buf, sizeof(expected));
+    rk_json_init(&json, &buf, false);
+    catalog_instances_begin(&instances, state(), text("web"));
+    ck_assert(catalog_instances_next(&instances, state(), &instance));
+    rk_json_object_begin(&json);
+    catalog_failure_render(&json, state(), &instance);
+    rk_json_object_end(&json);
+    rk_buf_append_byte(&buf, 0);
+    ck_assert_str_eq((const char *)buf.data, since_ms != 0 ? expected : "{}");
+    rk_buf_done(&buf);
+}
+
+START_TEST(failure_keeps_its_start_until_the_instance_recovers)
+{
+    history_enable();
+    set("h", "web", "i", "a", REGISTRY_WARNING);
+    expect_since(0);
+    const uint64_t began_ms = later();
+    set("h", "web", "i", "a", REGISTRY_CRITICAL);
+    later();
+    struct registry_item check;
+    struct rk_buf items;
+    ck_assert(registry_get(&state()->registry, REGISTRY_CHECK, text("h"), text("a"), &check));
+    const raft_index index = check.modify_index;
+    rk_buf_init(&items, REGISTRY_REPORT_SIZE_MAX);
+    registry_report_put(&items, &(struct registry_report){.verb = REGISTRY_REPORT_STATUS,
+                                                          .node = text("h"),
+                                                          .id = text("a"),
+                                                          .modify_index = index,
+                                                          .status = REGISTRY_CRITICAL,
+                                                          .output = text("another output")});
+    commit_command(
+        &(struct sm_command){.type = SM_COMMAND_CHECK_REPORT, .reports = rk_buf_bytes(&items)});
+    rk_buf_done(&items);
+    later();
+    ck_assert(registry_get(&state()->registry, REGISTRY_CHECK, text("h"), text("a"), &check));
+    ck_assert_uint_gt(check.modify_index, index);
+    expect_since(began_ms);
+    set("h", "web", "i", "b", REGISTRY_CRITICAL);
+    set("h", "web", "i", "a", REGISTRY_PASSING);
+    expect_since(began_ms);
+    set("h", "web", "i", "b", REGISTRY_PASSING);
+    expect_since(0);
+    const uint64_t again_ms = later();
+    set("h", "web", "i", "a", REGISTRY_CRITICAL);
+    expect_since(again_ms);
+}
+END_TEST
+
+START_TEST(earlier_failure_of_host_and_instance_counts)
+{
+    history_enable();
+    set("h", "web", "i", REGISTRY_SERVICE_MAINTENANCE ":i", REGISTRY_CRITICAL);
+    set("h", "", "", REGISTRY_NODE_MAINTENANCE, REGISTRY_CRITICAL);
+    expect_since(0);
+    const uint64_t began_ms = later();
+    set("h", "web", _i == 0 ? "i" : "", "first", REGISTRY_CRITICAL);
+    later();
+    set("h", "web", _i == 0 ? "" : "i", "second", REGISTRY_CRITICAL);
+    expect_since(began_ms);
+}
+END_TEST
+
+START_TEST(failure_of_unknown_start_is_not_dated_by_a_later_one)
+{
+    set("h", "web", "i", "own", REGISTRY_CRITICAL);
+    expect_since(0);
+    history_enable();
+    later();
+    set("h", "", "", "disk", REGISTRY_CRITICAL);
+    expect_since(0);
+}
+END_TEST
+
+/* After downtime, a report can be logged before the leader has corrected the clock. */
+START_TEST(start_of_a_failure_is_unknown_after_the_clock_is_corrected)
+{
+    history_enable();
+    const uint64_t began_ms = later();
+    set("h", "web", "i", "own", REGISTRY_CRITICAL);
+    expect_since(began_ms);
+    fixture.wall_ms = _i == 0 ? fixture.wall_ms + 60000 : fixture.wall_ms - 60000;
+    later();
+    expect_since(0);
+}
+END_TEST
+
 TEST_SUITE(service_census)
 {
     tcase_add_checked_fixture(tcase, apps_open, fixture_close);
@@ -143,4 +266,8 @@ TEST_SUITE(service_census)
     tcase_add_test(tcase, change_of_only_a_check_or_an_instance_is_counted);
     tcase_add_loop_test(tcase, large_service_is_counted_in_slices, 0, 2);
     tcase_add_loop_test(tcase, services_that_are_down_are_named_when_there_are_too_many, 1, 3);
+    tcase_add_test(tcase, failure_keeps_its_start_until_the_instance_recovers);
+    tcase_add_loop_test(tcase, earlier_failure_of_host_and_instance_counts, 0, 2);
+    tcase_add_test(tcase, failure_of_unknown_start_is_not_dated_by_a_later_one);
+    tcase_add_loop_test(tcase, start_of_a_failure_is_unknown_after_the_clock_is_corrected, 0, 2);
 }
