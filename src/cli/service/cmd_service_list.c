@@ -9,7 +9,7 @@
 #include "cli/reply.h"
 #include "cli/service/registration.h"
 #include "cli/service/service_row.h"
-#include "cli/terminal.h"
+#include "cli/warning.h"
 
 enum { CELL_SIZE = 1024, TABLE_SIZE_MAX = 64 << 20 };
 
@@ -107,9 +107,8 @@ enum cli_exit cmd_service_instances(struct cli *cli, const struct args *args)
     struct call call = call_begin(cli, "GET", "/v1/health/service/", args->words[2]);
 
     filters_append(&call.url, args);
-    if (cli->json || terminal_is_output()) { /* scripts compare the STATUS column */
-        url_query(&call.url, "expanded");
-    }
+    url_query(&call.url, "expanded");
+    warning_suppress("parameter \"expanded\" is ignored"); /* by older members */
     return listing_run(call, args, instances_print);
 }
 

@@ -94,11 +94,13 @@ void service_row_append(struct rk_buf *buf, const json_t *instance)
     address_append(buf, node, service);
     rk_buf_append_byte(buf, '\t');
     rk_buf_append_text(buf, worst_of(json_object_get(instance, "Checks"), cell, sizeof(cell)));
-    const struct rk_bytes since = reply_bytes(instance, "FailingSince");
-    rk_buf_append_text(buf, since.size > 0 ? " since " : "");
-    output_append_safe(buf, since);
     rk_buf_append_byte(buf, '\t');
     service_row_tags_append(buf, json_object_get(service, "Tags"));
     rk_buf_append_byte(buf, '\t');
     rk_buf_append_text(buf, cell[0] == '\0' ? "-" : cell);
+    /* Scripts compare the other columns, and this one is free text. */
+    reply_take_text(instance, "FailingSince", cell, sizeof(cell));
+    if (cell[0] != '\0') {
+        rk_buf_printf(buf, " (failing since %s)", cell);
+    }
 }

@@ -31,7 +31,7 @@ for i in 1 2 3; do
     lists "$i" api ""
 done
 
-# Every member knows since when an instance has been failing. Consul's response and the piped table keep their form.
+# Every member knows since when an instance has been failing. Consul's response and the table's other columns keep their form.
 instances() {
     "$RK_BUILD/raftkv" service instances api --addr "$(url "$1")" "${@:2}"
 }
@@ -41,8 +41,7 @@ age_s=$(($(date +%s) - $(date -d "$since" +%s || echo 0)))
 for i in 2 3; do
     [ "$(instances $i --json | jq -r '.[0].FailingSince')" = "$since" ] || fail "node $i has another time"
 done
-script -qec "$RK_BUILD/raftkv service instances api --addr $(url 1)" "$WORK/terminal" >"$WORK/null" </dev/null
-grep -q " critical since $since " "$WORK/terminal" || fail "on a terminal: $(cat "$WORK/terminal")"
+[[ $(instances 1) == *" (failing since $since)" ]] || fail "the table: $(instances 1)"
 [ "$(instances 1 | cut -f 4 | xargs)" = "STATUS critical" ] || fail "in a pipe: $(instances 1)"
 http GET "$(url 1)/v1/health/service/api"
 [ "$(jq -c '.[0] | keys' <<<"$BODY")" = '["Checks","Node","Service"]' ] || fail "without ?expanded: $BODY"
