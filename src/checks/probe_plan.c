@@ -93,23 +93,17 @@ static const char *target_read(struct probe_plan *plan, const struct registry_re
                                          : tcp_read(plan, check, target);
 }
 
-/* libcurl takes the TLS server name from the URL, so an explicit Host header must keep the original host. */
+/* A check without TLS needs the name too, because a redirect can lead to https. */
 static const char *server_name_read(struct probe_plan *plan, struct rk_bytes name)
 {
     static const char allowed[] =
         "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._:";
-    char host[PROBE_ENDPOINT_SIZE];
 
-    if (name.size == 0 || !plan->url.is_tls) {
-        return NULL;
-    }
     if (!probe_text_copy(name, plan->server_name, sizeof plan->server_name) ||
         strspn(plan->server_name, allowed) != name.size) {
-        return "TLSServerName must be a host name";
+        plan->tls_fault = "TLSServerName must be a host name";
     }
-    probe_endpoint_write(plan->url.host, plan->url.port == 443 ? 0 : plan->url.port, host);
-    probe_headers_default(&plan->headers, "Host", host);
-    return NULL;
+    return plan->url.is_tls ? plan->tls_fault : NULL;
 }
 
 static enum probe_kind kind_of(const struct registry_record *check)
@@ -137,6 +131,7 @@ const char *probe_plan_init(struct probe_plan *plan, const struct registry_recor
     };
     rk_buf_init(&plan->body, BODY_SIZE_MAX);
     const char *fault = target_read(plan, check);
+    plan->first_port = plan->url.port;
     probe_headers_default(&plan->headers, "User-Agent", "RaftKV Health Check");
     return fault != NULL
                ? fault
@@ -150,7 +145,8 @@ void probe_plan_done(struct probe_plan *plan)
     rk_buf_done(&plan->body);
 }
 
-const char *probe_plan_redirect(struct probe_plan *plan, uint32_t status, const char *location)
+const char *probe_plan_redirect(struct probe_plan *plan, uint32_t status, const char *location,
+                                const char *address)
 {
     if (plan->redirects_count == REDIRECTS_MAX) {
         return "stopped after 10 redirects";
@@ -160,7 +156,8 @@ const char *probe_plan_redirect(struct probe_plan *plan, uint32_t status, const 
         memcpy(plan->method, "GET", sizeof "GET");
         rk_buf_reset(&plan->body);
     }
-    return probe_url_redirect(&plan->url, location);
+    const char *fault = probe_url_redirect(&plan->url, location, address);
+    return fault == NULL && plan->url.is_tls ? plan->tls_fault : fault;
 }
 
 bool probe_plan_is_health_request(const struct probe_plan *plan)

@@ -18,9 +18,11 @@ struct probe_plan {
     struct curl_slist *headers;
     struct rk_buf body;
     char server_name[TARGET_NAME_SIZE]; /* for TLS; "": the URL's host */
+    const char *tls_fault;              /* why the check cannot use TLS, or NULL */
     bool verifies;
     bool follows_redirects;
     uint32_t redirects_count;
+    uint16_t first_port; /* before any redirect */
     uint32_t output_size_max;
     uint64_t timeout_ms;
 };
@@ -29,8 +31,9 @@ struct probe_plan {
 const char *probe_plan_init(struct probe_plan *plan, const struct registry_record *check);
 void probe_plan_done(struct probe_plan *plan);
 
-/* Updates the plan to follow a redirect with the given HTTP status. */
-const char *probe_plan_redirect(struct probe_plan *plan, uint32_t status, const char *location);
+/* Updates the plan to follow a redirect with the given HTTP status, which came from the IP `address`. */
+const char *probe_plan_redirect(struct probe_plan *plan, uint32_t status, const char *location,
+                                const char *address);
 /* Whether the request may be sent to a client port of this cluster. */
 bool probe_plan_is_health_request(const struct probe_plan *plan);
 

@@ -1,5 +1,5 @@
 /* probe_steps.c -- the state machine of one probe. It resolves the host once, then validates and tries
- * each address until one connects. A redirect is validated again and uses the same address. */
+ * each address until one connects. A redirect is validated again and uses the same address, on any port. */
 #include <errno.h>
 #include <sys/epoll.h>
 
@@ -10,6 +10,8 @@
 #include "checks/connector.h"
 #include "checks/probe_internal.h"
 #include "registry/check.h"
+
+static const char not_followed[] = "redirect not followed: ";
 
 static void transfer_drop(struct probe *probe)
 {
@@ -85,7 +87,13 @@ static void forbid(struct probe *probe, const struct target_address *address, co
 
     rk_ip_write(address->bytes, host);
     probe_endpoint_write(host, probe->plan.url.port, endpoint);
-    if (address_failed(probe, PROBE_FORBIDDEN, endpoint)) {
+    /* A service that redirects to a forbidden port has failed its check. As "not run", it would never be deregistered. */
+    const bool is_redirected = probe->plan.url.port != probe->plan.first_port;
+    if (is_redirected) {
+        end(probe, PROBE_ANSWERED, not_followed);
+    }
+    if (is_redirected || address_failed(probe, PROBE_FORBIDDEN, "")) {
+        probe_output_append(&probe->output, endpoint);
         probe_output_append(&probe->output, " is forbidden: ");
         probe_output_append(&probe->output, reason);
     }
@@ -251,10 +259,13 @@ void probe_resolved(struct probe *probe, const struct resolver_answer *answer)
 
 static void redirect(struct probe *probe, const char *location)
 {
-    const char *fault = probe_plan_redirect(&probe->plan, probe->transfer->answer.status, location);
+    char address[RK_IP_TEXT_SIZE];
 
+    rk_ip_write(probe->transfer->address.bytes, address);
+    const char *fault =
+        probe_plan_redirect(&probe->plan, probe->transfer->answer.status, location, address);
     if (fault != NULL) {
-        report(probe, PROBE_ANSWERED, "redirect not followed: ");
+        report(probe, PROBE_ANSWERED, not_followed);
         probe_output_append(&probe->output, fault);
         probe_output_append(&probe->output, ": ");
         probe_output_append(&probe->output, location);

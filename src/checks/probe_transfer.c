@@ -8,6 +8,7 @@
 #include "base/assert.h"
 #include "base/heap.h"
 #include "checks/connector.h"
+#include "checks/probe_headers.h"
 #include "tls/credentials.h"
 
 enum { CA_KEPT_S = 3600, NEVER_MS = 24 * 3600 * 1000 };
@@ -89,15 +90,29 @@ static void set_tls(struct probe_transfer *transfer, const struct probe_plan *pl
     SET(transfer, CURLOPT_SSL_ENABLE_ALPN, plan->kind == PROBE_KIND_TCP ? 0L : 1L);
 }
 
-static void set_url(struct probe_transfer *transfer, const struct probe_plan *plan)
+/* libcurl takes the TLS server name from the URL, so an explicit Host header must keep the original host. */
+static void set_server_name(struct probe_transfer *transfer, const struct probe_plan *plan)
 {
     char name[PROBE_ENDPOINT_SIZE];
 
+    for (const struct curl_slist *at = plan->headers; at != NULL; at = at->next) {
+        transfer->headers = curl_slist_append(transfer->headers, at->data);
+        RK_ASSERT(transfer->headers != NULL);
+    }
+    probe_endpoint_write(plan->url.host, plan->url.port == 443 ? 0 : plan->url.port, name);
+    probe_headers_default(&transfer->headers, "Host", name);
+    probe_endpoint_write(plan->server_name, 0, name);
+    if (curl_url_set(transfer->url, CURLUPART_HOST, name, 0) != CURLUE_OK) {
+        note(transfer, CURLE_URL_MALFORMAT);
+    }
+}
+
+static void set_url(struct probe_transfer *transfer, const struct probe_plan *plan)
+{
     transfer->url = curl_url_dup(plan->url.parsed);
     RK_ASSERT(transfer->url != NULL);
-    probe_endpoint_write(plan->server_name, 0, name);
-    if (name[0] != '\0' && curl_url_set(transfer->url, CURLUPART_HOST, name, 0) != CURLUE_OK) {
-        note(transfer, CURLE_URL_MALFORMAT);
+    if (plan->url.is_tls && plan->server_name[0] != '\0') {
+        set_server_name(transfer, plan);
     }
     SET(transfer, CURLOPT_CURLU, transfer->url);
 }
@@ -121,7 +136,8 @@ static void set_request(struct probe_transfer *transfer, const struct probe_plan
 {
     SET(transfer, CURLOPT_CONNECT_ONLY, plan->kind == PROBE_KIND_TCP ? 1L : 0L);
     SET(transfer, CURLOPT_HTTP_VERSION, version_of(plan));
-    SET(transfer, CURLOPT_HTTPHEADER, plan->headers);
+    SET(transfer, CURLOPT_HTTPHEADER,
+        transfer->headers != NULL ? transfer->headers : plan->headers);
     SET(transfer, CURLOPT_CUSTOMREQUEST, plan->method);
     if (strcmp(plan->method, "HEAD") == 0) {
         SET(transfer, CURLOPT_NOBODY, 1L);
@@ -179,6 +195,7 @@ void probe_transfer_free(struct probe_transfer *transfer)
     curl_easy_cleanup(transfer->easy);
     curl_url_cleanup(transfer->url);
     curl_slist_free_all(transfer->route);
+    curl_slist_free_all(transfer->headers);
     rk_heap_free(transfer);
 }
 

@@ -13,6 +13,7 @@ struct probe_transfer {
     CURL *easy; /* NULL for a plain connection */
     CURLU *url;
     struct curl_slist *route;
+    struct curl_slist *headers; /* replaces those of the plan, unless NULL */
     struct target_address address;
     uint16_t port;
     int socket; /* owned by `easy`, if any; -1 if none was opened */

@@ -79,7 +79,7 @@ const char *probe_url_set_endpoint(struct probe_url *url, const char *endpoint, 
     return probe_url_set(url, text);
 }
 
-const char *probe_url_redirect(struct probe_url *url, const char *location)
+const char *probe_url_redirect(struct probe_url *url, const char *location, const char *address)
 {
     const struct probe_url before = *url;
     const char *fault = probe_url_set(url, location);
@@ -87,8 +87,8 @@ const char *probe_url_redirect(struct probe_url *url, const char *location)
     if (fault != NULL) {
         return fault;
     }
-    if (url->port != before.port || strcasecmp(url->host, before.host) != 0) {
-        return "another host or port is forbidden, whatever check-targets lists";
+    if (strcasecmp(url->host, before.host) != 0 && strcasecmp(url->host, address) != 0) {
+        return "another host is forbidden, whatever check-targets lists";
     }
     return before.is_tls && !url->is_tls ? "it would go on without TLS" : NULL;
 }

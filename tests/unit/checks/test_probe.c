@@ -12,7 +12,7 @@
 #define FAILS(connection) REGISTRY_CRITICAL, PROBE_##connection
 #define NOT_LISTED        FAILS(FORBIDDEN), "*: 127.0.0.2:$0 is forbidden: *check-targets does not list it"
 #define OWN_PORT          FAILS(FORBIDDEN), "* is forbidden: the cluster's own ports *check-targets*"
-#define NOT_FOLLOWED      FAILS(ANSWERED), "*: redirect not followed: another host or port *"
+#define NOT_FOLLOWED      FAILS(ANSWERED), "*: redirect not followed: another host *"
 
 struct row {
     struct definition definition;
@@ -97,8 +97,42 @@ START_TEST(redirects_are_followed_in_place)
          "*: PUT /echo *hi"},
         {{.http = HERE "/302"}, FAILS(ANSWERED), "*stopped after 10 redirects*"},
         {{.http = HERE "/302?/", .disables_redirects = true}, FAILS(ANSWERED), "*: 302 Status *"},
-        {{.http = HERE "/302?http://127.0.0.1:$1"}, NOT_FOLLOWED},
         {{.http = "https://one.test:$1/302?http://one.test:$1"}, FAILS(ANSWERED), "*without TLS*"},
+    };
+    expect(rows, COUNT(rows));
+}
+END_TEST
+
+#define TO_TLS(host) "http://" host ":$0/307?https://" host ":$1"
+
+START_TEST(redirect_to_another_port_is_like_a_target_of_the_check)
+{
+    static const struct row rows[] = {
+        {{.http = TO_TLS("one.test") "/echo", .header = {"Authorization", "a"}},
+         PASSES,
+         "*\nHost: one.test:$1\r*\nAuthorization: a\r*"},
+        {{.http = TO_TLS("127.0.0.1")}, FAILS(ANSWERED), "*certificate*"},
+        {{.http = TO_TLS("localhost"), .skips_verify = true}, PASSES, "*"},
+        {{.http = TO_TLS("127.0.0.1") "/echo", .server_name = "one.test"},
+         PASSES,
+         "*\nHost: 127.0.0.1:$1\r*"},
+        {{.http = HERE, .server_name = "a/b"}, PASSES, "*"},
+        {{.http = TO_TLS("one.test"), .server_name = "a/b"}, FAILS(ANSWERED), "*TLSServerName*"},
+        {{.http = "http://localhost:$0/302?http://127.0.0.2:$0",
+          .host = "two.test",
+          .allowed = "127.0.0.2"},
+         PASSES,
+         "* Output: 127.0.0.2"},
+        {{.http = TO_TLS("localhost"), .host = "two.test", .allowed = "127.0.0.2"},
+         FAILS(REFUSED),
+         "*: connection refused"},
+        {{.http = "https://one.test:$1/302?http://one.test:$0"}, FAILS(ANSWERED), "*without TLS*"},
+        {{.http = TO_TLS("one.test"), .peer_port = ":$1"},
+         FAILS(ANSWERED),
+         "*: redirect not followed: 127.0.0.1:$1 is forbidden: the cluster's own ports *"},
+        {{.http = TO_TLS("one.test") "/v1/kv/a", .client_port = ":$1"},
+         FAILS(ANSWERED),
+         "* is forbidden: *"},
     };
     expect(rows, COUNT(rows));
 }
@@ -336,6 +370,7 @@ TEST_SUITE(probe)
     tcase_add_test(tcase, request_is_as_defined);
     tcase_add_test(tcase, malformed_definition_is_named_and_not_tried);
     tcase_add_test(tcase, redirects_are_followed_in_place);
+    tcase_add_test(tcase, redirect_to_another_port_is_like_a_target_of_the_check);
     tcase_add_test(tcase, forbidden_place_sees_no_connection);
     tcase_add_test(tcase, names_lead_to_an_address_that_accepts);
     tcase_add_test(tcase, wildcard_address_means_the_host_of_the_instance);
