@@ -27,6 +27,8 @@ struct probe {
     char host[TARGET_NAME_SIZE];       /* host to connect to */
     struct target_addresses addresses; /* addresses of `host`; empty until resolved */
     uint32_t tried_count;              /* addresses that have failed */
+    bool has_choice; /* DNS gave several addresses, in an order that may change between runs */
+    char dialed[RK_IP_TEXT_SIZE]; /* the address whose failure is the result so far */
     struct probe_transfer *transfer;
     uint64_t deadline_ms; /* 0 until the probe starts */
     uint64_t due_ms;      /* when to call probe_overdue() */

@@ -64,14 +64,36 @@ static void end(struct probe *probe, enum probe_connection connection, const cha
     enter(probe, PROBE_ENDED);
 }
 
+/* Names the address, unless the title does. An address that depends on the order in DNS would change the output between runs. */
+static void dialed_append(struct probe *probe)
+{
+    const struct probe_plan *plan = &probe->plan;
+    const bool is_redirected = plan->redirects_count > 0;
+    char endpoint[PROBE_ENDPOINT_SIZE];
+
+    if ((is_redirected || strcmp(probe->dialed, plan->url.host) != 0) &&
+        !(probe->has_choice && (is_redirected || probe->connection == PROBE_ANSWERED))) {
+        probe_endpoint_write(probe->dialed, plan->url.port, endpoint);
+        rk_buf_printf(&probe->output, " (dialed %s)", endpoint);
+    }
+}
+
 /* Records the failure of one address. The most informative failure, which is the first in enum order,
- * becomes the result. Returns whether this failure did. */
+ * becomes the result, and among equal ones that of the lowest address. Returns whether this failure did. */
 static bool address_failed(struct probe *probe, enum probe_connection connection, const char *text)
 {
-    const bool should_report = probe->tried_count == 0 || connection < probe->connection;
+    char address[RK_IP_TEXT_SIZE];
 
+    rk_ip_write(probe->addresses.at[probe->tried_count].bytes, address);
+    const bool should_report =
+        probe->tried_count == 0 || connection < probe->connection ||
+        (connection == probe->connection && strcmp(address, probe->dialed) < 0);
     if (should_report) {
+        memcpy(probe->dialed, address, sizeof address);
         report(probe, connection, text);
+    }
+    if (should_report && connection != PROBE_FORBIDDEN) {
+        dialed_append(probe);
     }
     probe->tried_count++;
     const bool is_over =
@@ -246,6 +268,7 @@ void probe_resolved(struct probe *probe, const struct resolver_answer *answer)
             return;
         }
         probe->addresses = resolver_first_addresses(answer);
+        probe->has_choice = probe->addresses.count > 1;
     }
     if (probe->addresses.count > 0) {
         enter(probe, PROBE_READY);
@@ -300,7 +323,7 @@ void probe_transferred(struct probe *probe, CURLcode code)
         (void)address_failed(probe, probe_transfer_connection(transfer, code),
                              probe_transfer_fault(transfer, code));
     } else if (probe->plan.kind == PROBE_KIND_HTTP && !is_decided(probe)) {
-        end(probe, PROBE_ANSWERED, "the answer ends within its headers");
+        (void)address_failed(probe, PROBE_ANSWERED, "the answer ends within its headers");
     } else if (location != NULL) {
         redirect(probe, location);
     } else {
@@ -322,7 +345,9 @@ void probe_overdue(struct probe *probe)
     } else if (is_decided(probe)) {
         conclude(probe);
     } else {
+        rk_ip_write(probe->transfer->address.bytes, probe->dialed);
         end(probe, PROBE_ANSWERED, "timeout: no answer within ");
         rk_duration_append(probe->plan.timeout_ms, &probe->output);
+        dialed_append(probe);
     }
 }

@@ -125,7 +125,7 @@ START_TEST(redirect_to_another_port_is_like_a_target_of_the_check)
          "* Output: 127.0.0.2"},
         {{.http = TO_TLS("localhost"), .host = "two.test", .allowed = "127.0.0.2"},
          FAILS(REFUSED),
-         "*: connection refused"},
+         "*: connection refused (dialed 127.0.0.2:$1)"},
         {{.http = "https://one.test:$1/302?http://one.test:$0"}, FAILS(ANSWERED), "*without TLS*"},
         {{.http = TO_TLS("one.test"), .peer_port = ":$1"},
          FAILS(ANSWERED),
@@ -133,6 +133,29 @@ START_TEST(redirect_to_another_port_is_like_a_target_of_the_check)
         {{.http = TO_TLS("one.test") "/v1/kv/a", .client_port = ":$1"},
          FAILS(ANSWERED),
          "* is forbidden: *"},
+    };
+    expect(rows, COUNT(rows));
+}
+END_TEST
+
+START_TEST(failure_names_the_address_unless_the_target_does)
+{
+    static const struct row rows[] = {
+        {{.http = "http://localhost:$1/", .host = "two.test", .allowed = "127.0.0.2"},
+         FAILS(REFUSED),
+         "HTTP GET http://localhost:$1/: connection refused (dialed 127.0.0.2:$1)"},
+        {{.tcp = "all.test:$0", .origin = "192.0.2.1", .allowed = "127.0.0.3", .skips_wait = true},
+         FAILS(SILENT),
+         "*not accepted (dialed 127.0.0.3:$0)"},
+        {{.http = "http://one.test:$0/never", .timeout_ms = 200},
+         FAILS(ANSWERED),
+         "*no answer within 200ms (dialed 127.0.0.1:$0)"},
+        {{.http = "http://one.test:$0/503"}, FAILS(ANSWERED), "*: 503 Status Output: body"},
+        /* The order of a name's addresses must not show. */
+        {{.tcp = "all.test:$1", .origin = "192.0.2.1", .allowed = "127.0.0.2/31"},
+         FAILS(REFUSED),
+         "*: connection refused (dialed 127.0.0.2:$1)"},
+        {{.http = "http://all.test:$0/endless-line"}, FAILS(ANSWERED), "*larger than 64 KiB"},
     };
     expect(rows, COUNT(rows));
 }
@@ -371,6 +394,7 @@ TEST_SUITE(probe)
     tcase_add_test(tcase, malformed_definition_is_named_and_not_tried);
     tcase_add_test(tcase, redirects_are_followed_in_place);
     tcase_add_test(tcase, redirect_to_another_port_is_like_a_target_of_the_check);
+    tcase_add_test(tcase, failure_names_the_address_unless_the_target_does);
     tcase_add_test(tcase, forbidden_place_sees_no_connection);
     tcase_add_test(tcase, names_lead_to_an_address_that_accepts);
     tcase_add_test(tcase, wildcard_address_means_the_host_of_the_instance);
