@@ -7,6 +7,7 @@
 #include "checks/alias.h"
 #include "checks/evidence.h"
 #include "checks/host.h"
+#include "checks/probe_plan.h"
 #include "checks/runner_internal.h"
 
 enum {
@@ -51,6 +52,29 @@ static struct rk_bytes localhost_of(const struct sm_root *root, const struct reg
                : registry_text(&node.record, REGISTRY_NODE_ADDRESS);
 }
 
+/* Returns the HTTP target. A path becomes a URL in `url`, if the check has an instance with a port. */
+static struct rk_bytes http_target_of(const struct sm_root *root, const struct registry_item *check,
+                                      struct rk_bytes host, struct rk_buf *url)
+{
+    const struct rk_bytes path = registry_text(&check->record, REGISTRY_CHECK_HTTP);
+    const struct rk_bytes id = registry_text(&check->record, REGISTRY_CHECK_SERVICE_ID);
+    char name[TARGET_NAME_SIZE];
+    char endpoint[PROBE_ENDPOINT_SIZE];
+    struct registry_item it;
+
+    if (!rk_bytes_has_prefix(path, REGISTRY_BYTES("/")) ||
+        !registry_get(&root->registry, REGISTRY_SERVICE, check->node, id, &it)) {
+        return path;
+    }
+    const struct rk_bytes address = registry_text(&it.record, REGISTRY_SERVICE_ADDRESS);
+    const uint16_t port = (uint16_t)registry_number(&it.record, REGISTRY_SERVICE_PORT);
+    (void)probe_text_copy(address.size > 0 ? address : host, name, sizeof name);
+    probe_endpoint_write(name[0] != '\0' ? name : "localhost", port, endpoint);
+    rk_buf_printf(url, "http://%s", endpoint);
+    rk_buf_append(url, path.data, path.size);
+    return port != 0 ? rk_buf_bytes(url) : path;
+}
+
 static uint64_t timeout_ms(const struct job *job, const struct registry_item *check)
 {
     const uint64_t own_ms = job->is_relying ? EVIDENCE_LAPSED_TIMEOUT_MS : check_timeout_ms(check);
@@ -63,6 +87,7 @@ static bool probe_start(struct runner *runner, struct job *job, const struct reg
 {
     struct registry_record record = check->record;
     uint8_t timeout_ns[sizeof(uint64_t)];
+    struct rk_buf url;
     const struct probe_request request = {
         .check = &record,
         .origin = registry_text(&record, REGISTRY_CHECK_ORIGIN),
@@ -74,7 +99,11 @@ static bool probe_start(struct runner *runner, struct job *job, const struct reg
     record.fields[REGISTRY_CHECK_TIMEOUT] =
         (struct rk_bytes){.data = timeout_ns, .size = sizeof(timeout_ns)};
     record.fields[REGISTRY_CHECK_TCP] = tcp;
-    return runner->options.probe(runner->options.context, &request) == RK_OK;
+    rk_buf_init(&url, PROBE_TARGET_SIZE);
+    record.fields[REGISTRY_CHECK_HTTP] = http_target_of(runner->root, check, request.host, &url);
+    const enum rk_status status = runner->options.probe(runner->options.context, &request);
+    rk_buf_done(&url);
+    return status == RK_OK;
 }
 
 static bool host_probe_start(struct runner *runner, struct job *job,

@@ -38,6 +38,9 @@ static const char *http_read(struct probe_plan *plan, const struct registry_reco
     if (!is_method) {
         return "Method must be one word";
     }
+    if (target[0] == '/') { /* launch.c has replaced any other path */
+        return "a path needs a service with a port: give the service a Port, or the check a URL";
+    }
     plan->follows_redirects = registry_number(check, REGISTRY_CHECK_DISABLE_REDIRECTS) == 0;
     rk_buf_append(&plan->body, body.data, body.size);
     const char *fault =
@@ -78,7 +81,7 @@ static const char *target_read(struct probe_plan *plan, const struct registry_re
     static const uint8_t tags[] = {[PROBE_KIND_HTTP] = REGISTRY_CHECK_HTTP,
                                    [PROBE_KIND_TCP] = REGISTRY_CHECK_TCP,
                                    [PROBE_KIND_GRPC] = REGISTRY_CHECK_GRPC};
-    char target[REGISTRY_TEXT_SIZE_MAX + 1];
+    char target[PROBE_TARGET_SIZE];
 
     if (!probe_text_copy(registry_text(check, tags[plan->kind]), target, sizeof target)) {
         return "the target holds a NUL";

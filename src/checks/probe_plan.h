@@ -8,6 +8,8 @@
 #include "checks/probe_url.h"
 #include "registry/record.h"
 
+enum { PROBE_TARGET_SIZE = sizeof "http://" + PROBE_ENDPOINT_SIZE + REGISTRY_TEXT_SIZE_MAX };
+
 enum probe_kind { PROBE_KIND_HTTP, PROBE_KIND_TCP, PROBE_KIND_GRPC };
 
 struct probe_plan {

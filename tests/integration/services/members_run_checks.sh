@@ -66,6 +66,13 @@ registers open "\"TCP\": \"127.0.0.1:$OPEN\", $OFTEN" '?node=box' "$OPEN"
 registers closed "\"TCP\": \"127.0.0.1:$CLOSED\", $OFTEN, \"Status\": \"passing\""
 registers unlisted "\"TCP\": \"127.0.0.2:$OPEN\", $OFTEN"
 registers writer "\"HTTP\": \"$(url 2)/v1/kv/key\", \"Method\": \"PUT\", $OFTEN"
+registers path "\"HTTP\": \"/path?a\", $OFTEN" '' "$OPEN"
+registers portless "\"HTTP\": \"/path\", $OFTEN"
+http PUT "$(url "$AT")/v1/agent/service/register" -d "{\"Name\": \"far\", \"Address\": \"::2\", \"Port\": 80,
+    \"Check\": {\"HTTP\": \"/path\", $OFTEN}}"
+expect_shown path "passing: HTTP GET $TARGET/path[?]a: 200 OK *"
+expect_shown portless 'critical: This check is not run: HTTP GET /path: *service with a port*'
+expect_shown far 'critical: This check is not run: HTTP GET http://[[]::2]:80/path: *forbidden*'
 expect_shown web "passing: HTTP GET $TARGET/web: 200 OK Output: said web"
 expect_shown twin 'passing: All checks passing.'
 expect_shown open "passing: TCP connect 127.0.0.1:$OPEN: Success"
