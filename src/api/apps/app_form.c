@@ -386,7 +386,8 @@ void app_form_mask(struct app_form *form, const struct sm_app_report *report, ui
     const size_t start = form->texts.size;
 
     if (text->size > 0) {
-        app_mask_append(form->call, report, *text, size_max, &form->texts);
+        app_mask_append(form->call->root, form->call->access, report, *text, size_max,
+                        &form->texts);
         *text = (struct rk_bytes){form->texts.data + start, (uint32_t)(form->texts.size - start)};
     }
 }

@@ -95,17 +95,18 @@ static void versions_collect(struct collector *collector, const struct sm_root *
     }
 }
 
-void app_mask_append(const struct api_call *call, const struct sm_app_report *report,
-                     struct rk_bytes text, uint32_t size_max, struct rk_buf *out)
+void app_mask_append(const struct sm_root *root, const struct api_access *access,
+                     const struct sm_app_report *report, struct rk_bytes text, uint32_t size_max,
+                     struct rk_buf *out)
 {
-    struct collector collector = {.prefixes = secret_prefixes_get(call->root->registry.rows).rules};
+    struct collector collector = {.prefixes = secret_prefixes_get(root->registry.rows).rules};
     struct sm_app app;
 
     rk_buf_init(&collector.key, SIZE_MAX); /* a layer and a path of the document */
     redactor_init(&collector.redactor);
-    if (collector.prefixes.size > 0 && sm_app_get(call->root, report->app, &app)) {
-        collector.access = app_access_is_instance(call->access, report->app) ? NULL : call->access;
-        versions_collect(&collector, call->root, report, &app);
+    if (collector.prefixes.size > 0 && sm_app_get(root, report->app, &app)) {
+        collector.access = app_access_is_instance(access, report->app) ? NULL : access;
+        versions_collect(&collector, root, report, &app);
     }
     redactor_append(&collector.redactor, text, size_max, out);
     redactor_done(&collector.redactor);
