@@ -183,12 +183,24 @@ static void gate_append(struct rk_buf *text, const json_t *app)
     }
 }
 
+static bool has_failed_by_check(const json_t *rollout)
+{
+    const struct rk_bytes reason = reply_bytes(rollout, "Reason");
+
+    return rk_bytes_equal_text(reply_bytes(rollout, "State"), "failed") &&
+           (rk_bytes_equal_text(reason, "not-ready") || rk_bytes_equal_text(reason, "unhealthy"));
+}
+
 static void rollout_append(const struct cli *cli, struct rk_buf *text, const json_t *app)
 {
     /* An old failure would look like the reason for a hold that comes from a predecessor. */
     if (json_is_object(json_object_get(app, "Rollout")) && !app_only_inherits(app)) {
         rk_buf_append_text(text, "\nRollout:    ");
         rollout_describe(app, text);
+        if (has_failed_by_check(json_object_get(app, "Rollout"))) {
+            rk_buf_append_text(text, "\nCheck:      for its output, search the log of the node "
+                                     "that was the leader for event=rollout_failed");
+        }
         app_traffic_describe(cli, app, "\nTraffic:    ", text);
     }
     const json_t *freeze = json_object_get(app, "Freeze");

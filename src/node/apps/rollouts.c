@@ -1,5 +1,6 @@
 #include "node/apps/rollouts.h"
 
+#include "api/apps/app_mask.h"
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/min.h"
@@ -88,6 +89,8 @@ static bool update_suspension(struct app_rollouts *rollouts, const struct sm_roo
 
 /* -- log events -- */
 
+enum { LOGGED_OUTPUT_SIZE_MAX = 256 };
+
 struct changes {
     const struct sm_root *root;
     raft_index after;
@@ -111,17 +114,49 @@ static void log_traffic_failure(const char *app, const struct sm_rollout *rollou
            RK_U64("stable_declined_ppm", traffic->stable.declined_ppm), RK_END);
 }
 
-static void log_failure(const char *app, const struct sm_rollout *rollout)
+/* Returns the text with a NUL, which is valid until the buffer changes. */
+static const char *text_end(struct rk_buf *text)
+{
+    rk_buf_append_byte(text, '\0');
+    return text->overflowed ? "" : (const char *)text->data;
+}
+
+/* Only the log keeps this output, because the instance is about to return to the stable version. */
+static void output_append(const struct sm_root *root, struct rk_bytes name,
+                          const struct sm_rollout *rollout, struct rk_buf *out)
+{
+    struct registry_item item;
+    struct sm_app_instance instance;
+    struct sm_app app;
+
+    if (!sm_app_get(root, name, &app) ||
+        !registry_get(&root->registry, REGISTRY_SERVICE, rollout->failure.node,
+                      rollout->failure.service_id, &item)) {
+        return;
+    }
+    sm_app_instance_read(root, &app, rollout, &item, &instance);
+    instance.report.app = name; /* even if it no longer reports */
+    if (instance.own_health != SM_APP_PASSING) {
+        app_mask_append(root, NULL, &instance.report, instance.output, LOGGED_OUTPUT_SIZE_MAX, out);
+    }
+}
+
+static void log_failure(const struct sm_root *root, const char *app,
+                        const struct sm_rollout *rollout)
 {
     char node[REGISTRY_NAME_SIZE_MAX + 1] = "";
     char instance[REGISTRY_NAME_SIZE_MAX + 1] = "";
+    struct rk_buf output;
 
+    rk_buf_init(&output, LOGGED_OUTPUT_SIZE_MAX + 1);
+    output_append(root, rk_bytes_of(app), rollout, &output);
     rk_bytes_copy(node, rollout->failure.node);
     rk_bytes_copy(instance, rollout->failure.service_id);
     rk_log(RK_LOG_WARN, "apps", "rollout_failed", RK_TEXT("app", app),
            RK_U64("version", rollout->number),
            RK_TEXT("reason", sm_rollout_reason_text(rollout->reason)), RK_TEXT("host", node),
-           RK_TEXT("instance", instance), RK_END);
+           RK_TEXT("instance", instance), RK_TEXT("output", text_end(&output)), RK_END);
+    rk_buf_done(&output);
 }
 
 static bool log_change(void *context, struct rk_bytes name)
@@ -140,7 +175,7 @@ static bool log_change(void *context, struct rk_bytes name)
     if (rollout.reason == SM_ROLLOUT_TRAFFIC) {
         log_traffic_failure(app, &rollout);
     } else if (rollout.state == SM_ROLLOUT_FAILED) {
-        log_failure(app, &rollout);
+        log_failure(changes->root, app, &rollout);
     } else if (!sm_rollout_is_active(&rollout)) {
         rk_log(RK_LOG_INFO, "apps", "rollout_ended", RK_TEXT("app", app),
                RK_U64("version", rollout.number),
@@ -151,13 +186,6 @@ static bool log_change(void *context, struct rk_bytes name)
                RK_U64("version", rollout.number), RK_END);
     }
     return true;
-}
-
-/* Returns the text with a NUL, which is valid until the buffer changes. */
-static const char *text_end(struct rk_buf *text)
-{
-    rk_buf_append_byte(text, '\0');
-    return text->overflowed ? "" : (const char *)text->data;
 }
 
 /* log_change() logs the start and the end, with more details. */

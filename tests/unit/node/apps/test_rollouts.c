@@ -1,4 +1,5 @@
 /* Rollouts on a whole node: their timers, the conditions that pause them, and their metrics. */
+#include "base/log_tap.h"
 #include "statemachine/apps/rollout.h"
 #include "unit/node/apps/apps_fixture.h"
 
@@ -9,6 +10,7 @@ static struct copy {
     char id[4];
     uint64_t applied_number;
     bool is_silent;
+    const char *failure; /* its output with version 2, or NULL */
     struct client_request update;
     struct http_exchange exchange;
 } copies[COPIES];
@@ -71,9 +73,13 @@ static void act(struct copy *copy)
                                                            .applied = version.id}});
         copy->applied_number = target;
     }
+    const bool fails = copy->failure != NULL && target == 2;
     const struct sm_command update = {
         .type = SM_COMMAND_CHECK_SET,
-        .check = {.status = REGISTRY_PASSING, .node = text(copy->host), .id = text(copy->id)}};
+        .check = {.status = fails ? REGISTRY_CRITICAL : REGISTRY_PASSING,
+                  .node = text(copy->host),
+                  .id = text(copy->id),
+                  .output = text(fails ? copy->failure : "")}};
     *request = (struct client_request){
         .kind = CLIENT_WRITE, .exchange = &copy->exchange, .frame = command_frame(&update)};
     sm_result_init(&request->result);
@@ -186,6 +192,36 @@ START_TEST(silent_canaries_are_blamed)
     put("shop/v", "1");
     live_for(2 * APP_CENSUS_INTERVAL_MS);
     ck_assert_uint_eq(figure(RK_FIGURE_ROLLOUTS_FAILED), 0);
+}
+END_TEST
+
+static void wake_ignore(void *unused)
+{
+    (void)unused;
+}
+
+/* The settings 1 and 2 are secrets. */
+START_TEST(failure_is_logged_with_the_masked_output_of_the_check)
+{
+    struct log_tap *tap = log_tap_open(RK_LOG_WARN, RK_LOG_LOGFMT, wake_ignore, NULL);
+    struct rk_buf lines;
+
+    commit_command(
+        &(struct sm_command){.type = SM_COMMAND_SECRET_ADD, .secret_prefix = text("shop/")});
+    start("h", 1);
+    for (uint32_t i = 0; i < COPIES; i++) {
+        copies[i].failure = "2 is not 1 or 3\n\033[0m";
+    }
+    live_for(2 * READY_MS);
+    ck_assert_int_eq(rollout().reason, SM_ROLLOUT_UNHEALTHY);
+    rk_buf_init(&lines, LOG_TAP_READ_SIZE_MAX);
+    log_tap_read(tap, &lines);
+    log_tap_close(tap);
+    rk_buf_append_byte(&lines, '\0');
+    ck_assert_msg(strstr((const char *)lines.data,
+                         " output=\"(secret) is not (secret) or 3\\u000a\\u001b[0m\"\n") != NULL,
+                  "%s", (const char *)lines.data);
+    rk_buf_done(&lines);
 }
 END_TEST
 
@@ -366,6 +402,7 @@ TEST_SUITE(rollouts)
     tcase_add_checked_fixture(tcase, apps_open, fixture_close);
     tcase_add_test(tcase, good_change_is_promoted_and_then_writes_nothing);
     tcase_add_loop_test(tcase, silent_canaries_are_blamed, 0, 2);
+    tcase_add_test(tcase, failure_is_logged_with_the_masked_output_of_the_check);
     tcase_add_loop_test(tcase, network_fault_pauses_until_it_ends_or_lasts_too_long, 0, 2);
     tcase_add_test(tcase, canary_on_a_dead_member_is_not_blamed);
     tcase_add_test(tcase, canary_behind_an_overloaded_follower_is_not_blamed);
