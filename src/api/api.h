@@ -138,12 +138,12 @@ struct api_call {
     struct kv_survey *survey;              /* owned; the progress of a listing with ?at=, or NULL */
     struct history_lookaheads *lookaheads; /* borrowed; the server sets it for api_finish_read() */
 
-    struct rk_buf frame;          /* API_PROPOSE: the proposer takes ownership */
-    struct rk_buf fallback_frame; /* see api_fall_back(); usually empty */
-    const char *fallback_warning; /* static text; set together with `fallback_frame` */
-    struct rk_buf prepared_body;  /* rendered by `begin` for the response to a successful write */
-    struct rk_buf key;            /* decoded rest of the path */
-    struct rk_buf query;          /* decoded query string; `fields` point into it */
+    struct rk_buf frame;                 /* API_PROPOSE: the proposer takes ownership */
+    struct rk_buf fallback_frame;        /* see api_fall_back(); usually empty */
+    const char *fallback_warning;        /* static text; set together with `fallback_frame` */
+    struct rk_buf prepared_body;         /* rendered by `begin` for the response to a write */
+    struct rk_buf key;                   /* decoded rest of the path */
+    struct rk_buf query;                 /* decoded query string; `fields` point into it */
     uint8_t key_room[API_KEY_ROOM_SIZE]; /* inline storage while `key` is small */
     uint8_t query_room[API_QUERY_ROOM_SIZE];
     struct http_field

@@ -2,9 +2,13 @@
 
 #include <string.h>
 
+#include "api/access.h"
 #include "api/answer.h"
 #include "base/assert.h"
+#include "base/text/parse.h"
 #include "registry/check.h"
+
+enum { SEARCHED_HOSTS_MAX = 1024 }; /* no index leads from an ID to its hosts */
 
 static bool has(const struct registry_record *check, uint8_t tag)
 {
@@ -108,6 +112,38 @@ void agent_host_take(struct registration *registration, const struct host *host)
     RK_ASSERT(fits);
 }
 
+void agent_other_host_hint(const struct api_call *call, const struct sm_root *root,
+                           enum registry_kind kind, struct rk_bytes id, const char *separator,
+                           struct rk_buf *hint)
+{
+    struct registry_walk walk;
+    struct registry_item host;
+    struct registry_item item;
+
+    registry_walk_nodes(&walk, &root->registry, REGISTRY_BYTES(""));
+    for (uint32_t i = 0; i < SEARCHED_HOSTS_MAX && registry_walk_next(&walk, &host); i++) {
+        if (registry_get(&root->registry, kind, host.node, id, &item) &&
+            access_shows(call->access, ACL_NODE, host.node) &&
+            (kind == REGISTRY_CHECK ? access_shows_check(call->access, root, &item)
+                                    : access_shows_service(call->access, &item))) {
+            rk_buf_printf(hint, "%sAnother host has this ID. To address it, add ?node=", separator);
+            rk_percent_encode(host.node, ":", hint);
+            return;
+        }
+    }
+}
+
+void agent_locate(struct api_call *call, const struct node_view *node, enum registry_kind kind,
+                  struct rk_bytes id, struct host *host)
+{
+    struct registry_item item;
+
+    machine_locate(call, call->root, node, kind, id, host);
+    if (id.size > 0 && !registry_get(&call->root->registry, kind, host_name(host), id, &item)) {
+        agent_other_host_hint(call, call->root, kind, id, " ", &call->prepared_body);
+    }
+}
+
 static bool text_pick(const struct rk_json_value *body, const char *name, const char *other_name,
                       struct rk_json_value *ret)
 {
@@ -123,7 +159,9 @@ void agent_machine_take(struct api_call *call, const struct node_view *node,
     struct rk_buf text;
     struct host host;
 
-    if (kind == REGISTRY_CHECK && text_pick(body, "ServiceID", "service_id", &id)) {
+    const bool must_exist =
+        kind == REGISTRY_CHECK && text_pick(body, "ServiceID", "service_id", &id);
+    if (must_exist) {
         kind = REGISTRY_SERVICE;
     } else if (!(kind == REGISTRY_CHECK && text_pick(body, "CheckID", NULL, &id)) &&
                !text_pick(body, "ID", NULL, &id)) {
@@ -131,7 +169,10 @@ void agent_machine_take(struct api_call *call, const struct node_view *node,
     }
     host_of(call, node, &host);
     rk_buf_init(&text, REGISTRY_CHECK_ID_SIZE_MAX);
-    if (rk_json_read_text(&id, &text) == RK_OK) {
+    const bool has_id = rk_json_read_text(&id, &text) == RK_OK;
+    if (has_id && must_exist) {
+        agent_locate(call, node, kind, rk_buf_bytes(&text), &host);
+    } else if (has_id) {
         machine_locate(call, call->root, node, kind, rk_buf_bytes(&text), &host);
     }
     rk_buf_done(&text);
@@ -147,6 +188,7 @@ static void unknown(const struct api_call *call, const char *what, struct http_r
     rk_buf_printf(&response->body,
                   "Unknown %s ID \"%.*s\". Ensure that the %s ID is passed, not the %s name.", what,
                   (int)id.size, (const char *)id.data, what, what);
+    rk_buf_append(&response->body, call->prepared_body.data, call->prepared_body.size);
 }
 
 void agent_service_unknown(const struct api_call *call, struct http_response *response)

@@ -33,7 +33,15 @@ void agent_registered_finish(struct api_call *call, const struct sm_result *resu
 void agent_service_finish(struct api_call *call, const struct sm_result *result,
                           struct http_response *response);
 
-/* 404 `Unknown service ID "x". ...`, `Unknown check ID "x". ...` */
+/* Appends a hint to `hint`, after `separator`, if another host has the ID and the caller may see both. */
+void agent_other_host_hint(const struct api_call *call, const struct sm_root *root,
+                           enum registry_kind kind, struct rk_bytes id, const char *separator,
+                           struct rk_buf *hint);
+/* machine_locate() for a write. It prepares that hint in call->prepared_body, because the response has no root. */
+void agent_locate(struct api_call *call, const struct node_view *node, enum registry_kind kind,
+                  struct rk_bytes id, struct host *host);
+
+/* 404 `Unknown service ID "x". ...`, `Unknown check ID "x". ...`, and the prepared hint. */
 void agent_service_unknown(const struct api_call *call, struct http_response *response);
 void agent_check_unknown(const struct api_call *call, struct http_response *response);
 

@@ -98,7 +98,6 @@ static enum api_action check_register_begin(struct api_call *call, const struct 
 static void check_register_finish(struct api_call *call, const struct sm_result *result,
                                   struct http_response *response)
 {
-    (void)call;
     if (result->accepted) {
         http_response_header_u64(response, "X-Consul-Index", result->index);
         return;
@@ -111,6 +110,8 @@ static void check_register_finish(struct api_call *call, const struct sm_result 
     /* A NUL and the check ID follow the service ID. */
     rk_buf_printf(&response->body, "ServiceID \"%.*s\" does not exist", (int)result->body.size,
                   (const char *)result->body.data);
+    rk_buf_append_text(&response->body, call->prepared_body.size > 0 ? "." : "");
+    rk_buf_append(&response->body, call->prepared_body.data, call->prepared_body.size);
 }
 
 /* --- operations on an existing check --- */
@@ -134,7 +135,7 @@ static enum api_action check_deregister_begin(struct api_call *call, const struc
     if (!host_find(call, node, response, &host) || !id_check(call, response)) {
         return API_RESPOND;
     }
-    machine_locate(call, call->root, node, REGISTRY_CHECK, request_key(call), &host);
+    agent_locate(call, node, REGISTRY_CHECK, request_key(call), &host);
     const struct sm_command command = {.type = SM_COMMAND_DEREGISTER,
                                        .deregister = {.kind = REGISTRY_CHECK,
                                                       .must_exist = true,
@@ -159,7 +160,7 @@ static enum api_action set_begin(struct api_call *call, const struct node_view *
     if (!proxy_key_may_have_copy(call, node)) {
         call->token = NULL;
     }
-    machine_locate(call, call->root, node, REGISTRY_CHECK, request_key(call), &host);
+    agent_locate(call, node, REGISTRY_CHECK, request_key(call), &host);
     const struct sm_command command = {.type = SM_COMMAND_CHECK_SET,
                                        .check = {.status = status,
                                                  .node = host_name(&host),
@@ -238,7 +239,7 @@ static void known_finish(struct api_call *call, const struct sm_result *result,
         http_response_header_u64(response, "X-Consul-Index", result->index);
     } else if (result->reason == SM_CHECK_UNKNOWN) {
         agent_check_unknown(call, response);
-        /* Consul's clients compare the body, so the hint cannot go there. */
+        /* Consul's clients match the body, so it gets no advice that applies to every such request. */
         if (memchr(id.data, ':', id.size) == NULL) {
             warning_add(call,
                         "the default ID of a service's check is \"service:\" and the service's ID");

@@ -1,6 +1,7 @@
 /* The /v1/agent/health routes: the aggregated check status of a host's services. */
 #include <string.h>
 
+#include "api/agent/agent_check.h"
 #include "api/agent/agent_render.h"
 #include "api/answer.h"
 #include "api/catalog/catalog_list.h"
@@ -114,6 +115,20 @@ static bool word_say(const struct api_call *call, uint64_t state, uint32_t statu
     return false;
 }
 
+/* Programs parse the body of this 404, so the hint goes into a header. */
+static void hint_add(const struct api_call *call, const struct sm_root *root,
+                     struct http_response *response)
+{
+    struct rk_buf hint;
+
+    rk_buf_init(&hint, RK_TARGET_SIZE_MAX);
+    agent_other_host_hint(call, root, REGISTRY_SERVICE, request_key(call), "", &hint);
+    if (hint.size > 0) {
+        http_response_header_long(response, "X-Raftkv-Hint", &hint);
+    }
+    rk_buf_done(&hint);
+}
+
 static void health_id_finish(struct api_call *call, const struct sm_root *root,
                              const struct node_view *node, struct http_response *response,
                              bool *ret_streams)
@@ -140,6 +155,7 @@ static void health_id_finish(struct api_call *call, const struct sm_root *root,
         }
         return;
     }
+    hint_add(call, root, response);
     if (!word_say(call, REGISTRY_CRITICAL, 404, response)) {
         answer_json_begin(call, response, &json);
         rk_json_object_begin(&json);

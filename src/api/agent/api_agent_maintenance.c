@@ -153,7 +153,7 @@ static enum api_action maintenance_begin(struct api_call *call, const struct nod
     if (!host_find(call, node, response, &host) || !enable_take(call, response, &is_on)) {
         return API_RESPOND;
     }
-    machine_locate(call, call->root, node, REGISTRY_SERVICE, maintenance->service, &host);
+    agent_locate(call, node, REGISTRY_SERVICE, maintenance->service, &host);
     if (maintenance->service.size == 0) {
         other_host_note(call, node, &host);
     }

@@ -134,7 +134,7 @@ static enum api_action service_deregister_begin(struct api_call *call, const str
         agent_service_unknown(call, response);
         return API_RESPOND;
     }
-    machine_locate(call, call->root, node, REGISTRY_SERVICE, request_key(call), &host);
+    agent_locate(call, node, REGISTRY_SERVICE, request_key(call), &host);
     struct sm_command command = {.type = SM_COMMAND_DEREGISTER,
                                  .deregister = {.kind = REGISTRY_SERVICE,
                                                 .must_exist = true,
@@ -202,6 +202,12 @@ static void services_finish(struct api_call *call, const struct sm_root *root,
     agent_proxy_list_begin(list, call, node, REGISTRY_SERVICE, response);
     rk_json_object_begin(&list->list.json);
     answer_list_finish(&list->list, response, ret_streams);
+    /* Not a warning, which clients would print: most hosts have no services. */
+    if (!*ret_streams && response->body.size <= strlen("{}\n")) {
+        http_response_header_static(response, "X-Raftkv-Hint",
+                                    "This lists only the services of the caller's host, or of "
+                                    "?node=. For those of all hosts, use /v1/catalog/services");
+    }
 }
 
 static const char *hash_text(const struct registry_item *service, char text[HASH_TEXT_SIZE])
@@ -261,6 +267,7 @@ static void service_finish(struct api_call *call, const struct sm_root *root,
         answer_text_begin(response, 404);
         rk_buf_append_text(&response->body, "unknown service ID: ");
         rk_buf_append(&response->body, id.data, id.size);
+        agent_other_host_hint(call, root, REGISTRY_SERVICE, id, ". ", &response->body);
         return;
     }
     http_response_header(response, "X-Consul-Contenthash", hash_text(&service, hash));

@@ -105,9 +105,28 @@ START_TEST(a_denial_explains_a_name_that_no_plain_rule_satisfies)
 }
 END_TEST
 
+START_TEST(host_of_an_id_is_named_only_if_the_token_may_read_both)
+{
+    static const char *const rules[] = {
+        RULE("service", "till", "write") RULE("node", "box", "read"),
+        RULE("service", "till", "write"),
+        RULE("service", "other", "write") RULE("node", "box", "read"),
+    };
+    static const char *const requests[] = {"GET agent/service/i", "PUT agent/service/deregister/i",
+                                           "PUT agent/check/pass/c"};
+
+    secured_do("PUT agent/check/register?node=box", "{'Name':'c','ServiceID':'i','TTL':'9s'}");
+    for (uint32_t i = 0; i < 9; i++) {
+        (void)secured_send(secured_token(rules[i / 3]).text, requests[i % 3], "");
+        ck_assert_msg(secured_body_has("?node=box") == (i < 3), "%u: %s", i, secured.body);
+    }
+}
+END_TEST
+
 TEST_SUITE(secured_denials)
 {
     tcase_add_checked_fixture(tcase, setup, secured_close);
+    tcase_add_test(tcase, host_of_an_id_is_named_only_if_the_token_may_read_both);
     tcase_add_loop_test(tcase, granting_what_a_denial_names_ends_it, 0,
                         sizeof(cases) / sizeof(cases[0]));
     tcase_add_loop_test(tcase, a_hidden_app_does_not_reveal_its_service, 0, 2);

@@ -321,7 +321,8 @@ START_TEST(same_id_from_another_host_is_another_instance)
     expect("GET", "/v1/agent/services", "", 200, "{}");
     expect(
         "PUT", "/v1/agent/service/deregister/web", "", 404,
-        "Unknown service ID \"web\". Ensure that the service ID is passed, not the service name.");
+        "Unknown service ID \"web\". Ensure that the service ID is passed, not the service name. "
+        "Another host has this ID. To address it, add ?node=10.1.1.1");
     does(REGISTER, "{\"name\":\"web\"}");
     ck_assert(get_has("/v1/catalog/service/web", "\"Node\":\"10.1.1.1\",\"Address\":\"10.1.1.1\""));
     ck_assert(get_has("/v1/catalog/service/web", "\"Node\":\"10.1.1.2\""));
@@ -329,6 +330,44 @@ START_TEST(same_id_from_another_host_is_another_instance)
     ck_assert(!get_has("/v1/catalog/nodes", "10.1.1.2")); /* removed with its last service */
     does("/v1/agent/service/deregister/web?node=10.1.1.1", "");
     expect("GET", "/v1/catalog/nodes", "", 200, "[]");
+}
+END_TEST
+
+START_TEST(id_of_another_host_gets_a_hint)
+{
+    static const char hint[] = "Another host has this ID. To address it, add ?node=a%26b";
+    static const char *const calls[][3] = {
+        {"GET", "/v1/agent/service/web", ""},
+        {"PUT", "/v1/agent/service/maintenance/web?enable=true", ""},
+        {"PUT", "/v1/agent/service/maintenance/web?enable=false", ""},
+        {"PUT", "/v1/agent/check/deregister/service:web", ""},
+        {"PUT", "/v1/agent/check/pass/service:web", ""},
+        {"PUT", "/v1/agent/check/update/service:web", "{\"Status\":\"passing\"}"},
+        {"PUT", REGISTER_CHECK, "{\"name\":\"c\",\"ttl\":\"1s\",\"service_id\":\"web\"}"},
+    };
+
+    does(REGISTER "?node=a%26b", "{\"name\":\"web\",\"check\":{\"ttl\":\"10s\"}}");
+    call_from(2);
+    for (size_t i = 0; i < sizeof(calls) / sizeof(calls[0]); i++) {
+        ck_assert_uint_eq(send_text(calls[i][0], calls[i][1], calls[i][2])->status, 404);
+        ck_assert_msg(strstr(harness.answer.body, hint) != NULL, "%s", calls[i][1]);
+    }
+    expect("GET", "/v1/agent/health/service/id/web?format=text", "", 404, "critical");
+    ck_assert_pstr_eq(header("X-Raftkv-Hint"), hint);
+}
+END_TEST
+
+START_TEST(empty_list_of_services_points_to_the_catalog)
+{
+    expect("GET", "/v1/agent/services", "", 200, "{}");
+    ck_assert_ptr_nonnull(header("X-Raftkv-Hint"));
+    ck_assert_ptr_nonnull(strstr(header("X-Raftkv-Hint"), "/v1/catalog/services"));
+    ck_assert_ptr_null(header("X-Raftkv-Warning")); /* which our clients would print */
+    (void)get("/v1/agent/services?pretty");
+    ck_assert_ptr_nonnull(header("X-Raftkv-Hint"));
+    does(REGISTER, "{\"name\":\"web\"}");
+    (void)get("/v1/agent/services");
+    ck_assert_ptr_null(header("X-Raftkv-Hint"));
 }
 END_TEST
 
@@ -524,6 +563,8 @@ TEST_SUITE(api_host)
     tcase_add_test(tcase, case_93_95_check_that_is_not_there_or_has_no_ttl);
     tcase_add_test(tcase, case_96_136_137_health_is_that_of_the_worst_check);
     tcase_add_test(tcase, same_id_from_another_host_is_another_instance);
+    tcase_add_test(tcase, id_of_another_host_gets_a_hint);
+    tcase_add_test(tcase, empty_list_of_services_points_to_the_catalog);
     tcase_add_test(tcase, host_that_is_named_is_the_same_from_everywhere);
     tcase_add_test(tcase, ttl_update_reports_its_source_and_moves_no_host);
     tcase_add_test(tcase, host_stays_where_it_is_whoever_does_something_for_it);
