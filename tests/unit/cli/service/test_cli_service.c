@@ -93,7 +93,7 @@ START_TEST(service_instances_shows_the_worst_check)
 
     ck_assert_int_eq(RUN("service", "instances", "web", "--passing", "--tags", "v1, x"), CLI_DONE);
     ck_assert_begins(http_stub_request(node),
-                     "GET /v1/health/service/web?passing&tag=v1&tag=x HTTP/1.1\r\n");
+                     "GET /v1/health/service/web?passing&tag=v1&tag=x&expanded HTTP/1.1\r\n");
     ck_assert_str_eq(out_text, "ID\tNODE\tADDRESS\tSTATUS\tTAGS\tOUTPUT\n"
                                "web\th1\t10.0.0.1:80\tcritical\tv1\trefused\n"
                                "web\th2\t10.1.1.1:81\tpassing\t-\t-\n");
@@ -183,7 +183,7 @@ START_TEST(services_are_read_as_keys_are)
     node = node_start(OK_JSON "[" INSTANCE("", "") "]");
     ck_assert_int_eq(RUN("service", "instances", "web", "--tags", "a", "--consistent"), CLI_DONE);
     ck_assert_begins(http_stub_request(node),
-                     "GET /v1/health/service/web?consistent&tag=a HTTP/1.1\r\n");
+                     "GET /v1/health/service/web?consistent&tag=a&expanded HTTP/1.1\r\n");
     http_stub_stop(node);
 }
 END_TEST
