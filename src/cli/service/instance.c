@@ -121,6 +121,7 @@ void instance_done(struct instance *instance)
     rk_buf_done(&instance->body);
     call_done(&instance->call);
     rk_buf_done(&instance->headers);
+    json_decref(instance->maintenance);
 }
 
 uint32_t instance_timeout_ms(const struct instance *instance)
@@ -287,6 +288,27 @@ bool instance_is_released(struct instance *instance)
            (!seen.is_passing || (instance->is_announced && !seen.has_successor));
 }
 
+/* A new TTL check is critical, so the instance is not offered before this. */
+static bool maintenance_restore(struct instance *instance)
+{
+    if (instance->maintenance == NULL) {
+        return true;
+    }
+    const char *duration = reply_text(instance->maintenance, "Timeout");
+    struct call *call =
+        request_begin(instance, "PUT", "/v1/agent/service/maintenance/", instance->id);
+
+    url_parameter(&call->url, "enable", "true");
+    url_parameter(&call->url, "reason", reply_text(instance->maintenance, "Notes"));
+    url_parameter(&call->url, "for", *duration != '\0' ? duration : NULL);
+    if (!call_send(call) && client_may_pass(&call->response)) {
+        return false;
+    }
+    json_decref(instance->maintenance);
+    instance->maintenance = NULL;
+    return true;
+}
+
 static bool registration_send(struct instance *instance, const char *query)
 {
     if (!instance_locate(instance)) {
@@ -300,8 +322,9 @@ static bool registration_send(struct instance *instance, const char *query)
     if (is_done) {
         instance->registered_ms = rk_boottime_ms();
         source_address_registered(&instance->source, instance->call.response.source);
+        instance->may_be_registered = true;
     }
-    return is_done;
+    return is_done && maintenance_restore(instance);
 }
 
 bool instance_move(struct instance *instance)
@@ -340,6 +363,20 @@ static bool ttl_update(struct instance *instance)
     return is_updated;
 }
 
+/* A restore can bring back this run's registration from an earlier address, which TTL updates would keep passing.
+ * instance->call has the response to an observation. */
+static void restore_follow(struct instance *instance)
+{
+    char number[RK_U64_DIGITS_MAX + 1];
+    uint64_t index = 0;
+
+    client_header(&instance->call.response, PROXY_RESTORED_HEADER ":", number, sizeof(number));
+    if (rk_parse_u64(number, &index) == RK_OK && index != instance->restored_index &&
+        (instance_move(instance) || !client_may_pass(&instance->call.response))) {
+        instance->restored_index = index;
+    }
+}
+
 /* Returns false if the owner is unknown. A run whose heartbeats have stopped owns nothing: it was killed, or its
  * registration came from a backup. */
 static bool owner_update(struct instance *instance)
@@ -352,6 +389,8 @@ static bool owner_update(struct instance *instance)
     instance->is_replaced = seen.owner == OWNER_OTHER && !seen.has_expired;
     if (seen.owner == OWNER_OTHER || seen.is_marked) {
         instance->is_registered = false;
+    } else if (seen.owner == OWNER_SELF) {
+        restore_follow(instance);
     }
     return true;
 }
@@ -424,6 +463,16 @@ static bool is_drained(struct instance *instance, const char *node)
     return call_send(call) && json_object_size(call_json(call)) > 0;
 }
 
+static void maintenance_remember(struct instance *instance)
+{
+    char id[INSTANCE_NAME_SIZE + 32];
+
+    (void)snprintf(id, sizeof(id), "_service_maintenance:%s", instance->id);
+    if (observe(instance).owner == OWNER_SELF && instance->maintenance == NULL) {
+        instance->maintenance = json_incref(json_object_get(call_json(&instance->call), id));
+    }
+}
+
 /* If the instance cannot be removed from the previous node, it expires there. */
 bool instance_locate(struct instance *instance)
 {
@@ -436,6 +485,7 @@ bool instance_locate(struct instance *instance)
 
     if (node != NULL && strcmp(node, instance->node) != 0) {
         if (instance->may_be_registered) {
+            maintenance_remember(instance);
             (void)deregister_own(instance);
         }
         (void)snprintf(instance->node, sizeof(instance->node), "%s", node);

@@ -29,6 +29,9 @@ struct instance {
     uint64_t sequence;
     uint64_t
         stored_sequence; /* the last one that the cluster has confirmed; old clusters confirm none */
+    uint64_t restored_index; /* of the last restore since which it has registered */
+    json_t
+        *maintenance; /* owned; the maintenance check that it had on its previous node, or NULL */
     struct rk_buf headers;
     struct rk_buf body;
     struct source_address source;
