@@ -4,6 +4,7 @@
 
 #include "api/access.h"
 #include "api/agent/agent_render.h"
+#include "api/caller.h"
 #include "api/propose.h"
 #include "api/readable.h"
 #include "base/equal.h"
@@ -41,6 +42,10 @@ void agent_proxy_list_begin(struct catalog_list *list, const struct api_call *ca
     char text[RK_ADDRESS_SIZE_MAX + 1];
     host_of(call, node, &host);
     http_response_header_u64(response, PROXY_TIME_HEADER, node->cluster_time_ms);
+    if (call->parameters.host == NULL) { /* the listing is that of this address */
+        caller_text(call, text);
+        http_response_header(response, "X-Raftkv-Source", text);
+    }
     const struct rk_bytes address = address_of(&list->root.registry, host_name(&host));
     if (address.size > 0 &&
         (call->access == NULL ||
@@ -82,6 +87,16 @@ static bool needs_mark(const struct registry_root *root, const struct registry_i
     }
     return count < REGISTRY_CHECKS_MAX &&
            (address.size == 0 || rk_bytes_equal(address, address_of(root, instance->node)));
+}
+
+/* Whether the instance has no Address, and has registered from the host's current one. */
+static bool has_moved_host(const struct registry_root *root, const struct registry_item *instance)
+{
+    struct registry_item host;
+
+    return registry_text(&instance->record, REGISTRY_SERVICE_ADDRESS).size == 0 &&
+           registry_get(root, REGISTRY_NODE, instance->node, REGISTRY_BYTES(""), &host) &&
+           instance->modify_index >= host.modify_index;
 }
 
 static void mark_id_write(struct rk_buf *id, struct rk_bytes instance)
@@ -132,11 +147,13 @@ enum api_action agent_proxy_claim(struct api_call *call, struct registration *re
         machine_has_proxy(call->root, name) || !propose_is_authorized(call, &command)) {
         return registration_propose(call, registration, &options);
     }
+    /* A machine that returns still runs its older instances, and its containers have addresses of their own. */
+    const bool is_back = http_request_header(call->request, PROXY_RETURN_HEADER) != NULL;
     /* A token that may register this check may write the node, and so remove any instance on it. But it may lack the rules of their services. */
     registry_walk_all(&walk, root, REGISTRY_SERVICE, name);
     for (struct registry_item instance;
          registration->checks.size < MARKS_SIZE_MAX && registry_walk_next(&walk, &instance);) {
-        if (needs_mark(root, &instance)) {
+        if (needs_mark(root, &instance) && (!is_back || has_moved_host(root, &instance))) {
             mark_add(registration, instance.id);
         }
     }

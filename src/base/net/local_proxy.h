@@ -14,7 +14,8 @@
 #define PROXY_MAINTENANCE_HEADER "X-Raftkv-Maintenance" /* registers an instance in maintenance */
 /* These are only in the proxy's own requests: see api/agent/agent_proxy.h. */
 #define PROXY_COMPARE_HEADER "X-Raftkv-Compare"
-#define PROXY_CLAIM_HEADER   "X-Raftkv-Claim" /* the address of the predecessor, or "none" */
+#define PROXY_CLAIM_HEADER   "X-Raftkv-Claim"  /* the address of the predecessor, or "none" */
+#define PROXY_RETURN_HEADER  "X-Raftkv-Return" /* the claim is that of a machine that had the name */
 #define PROXY_MOVE_HEADER    "X-Raftkv-Move"
 
 /* Response headers. */

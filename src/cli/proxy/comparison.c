@@ -149,7 +149,8 @@ static bool is_marked_replaced(const struct proxy_view *view, const struct proxy
     return json_object_get(view->checks.items, id) != NULL;
 }
 
-/* After a restore. The digest of an instance covers its checks, but nothing shows the definition of the machine's own. */
+/* After a restore. The digest of an instance covers its checks, but nothing shows the definition of the machine's own.
+ * Its maintenance may be listed only because the host of its address has it. */
 static bool is_unchanged(const struct proxy_store *store, const struct proxy_entry *entry,
                          const struct sighting *it)
 {
@@ -160,8 +161,8 @@ static bool is_unchanged(const struct proxy_store *store, const struct proxy_ent
         return *entry->digest != '\0' &&
                strcmp(entry->digest, reply_text(it->item, "ContentHash")) == 0;
     }
-    return entry->kind == PROXY_KIND_CHECK ? proxy_store_instance_of(store, entry) != NULL
-                                           : entry->until_ms == 0;
+    return proxy_store_instance_of(store, entry) != NULL &&
+           (entry->kind == PROXY_KIND_CHECK || entry->until_ms == 0);
 }
 
 /* Returns the state of a registered entry that is not listed. `has_lost` tells whether this round has found an instance lost. */

@@ -17,7 +17,7 @@ void proxy_presence_init(struct proxy_presence *presence, struct proxy *proxy)
 
 /* `former` is the address at which the catalog has this name, if that is another machine's, and otherwise NULL. */
 static void step_send(struct proxy_presence *presence, enum proxy_name_step step,
-                      const char *former)
+                      const char *former, bool is_back)
 {
     struct proxy_errand_plan plan = {.target = "/v1/agent/check/register", .body = ""};
     char body[PROXY_NOTES_SIZE + 128];
@@ -35,6 +35,7 @@ static void step_send(struct proxy_presence *presence, enum proxy_name_step step
     }
     if (step == PROXY_NAME_CLAIM) {
         plan.headers[0] = (struct http_field){PROXY_CLAIM_HEADER, former != NULL ? former : "none"};
+        plan.headers[1] = (struct http_field){is_back ? PROXY_RETURN_HEADER : NULL, "true"};
     }
     presence->is_reading = false;
     presence->step = step;
@@ -118,9 +119,8 @@ static void check_judge(struct proxy_presence *presence, const struct proxy_answ
                (now_ms < presence->claim_due_ms || presence->has_claimed)) {
         name_use(presence, host, now_ms);
     } else {
-        /* A machine that returns to its own name and address succeeds nobody. One of its containers may have moved the host. */
         const bool is_back = !store->is_by_address && strcmp(store->source, source) == 0;
-        step_send(presence, step, !is_back && is_foreign(proxy, host) ? host : NULL);
+        step_send(presence, step, is_foreign(proxy, host) ? host : NULL, is_back);
     }
     if (store->holds_name) {
         presence->read_due_ms = now_ms + READ_MS;
@@ -193,7 +193,7 @@ void proxy_presence_tick(struct proxy_presence *presence, uint64_t now_ms)
     }
     presence->began_ms = now_ms;
     if (now_ms < presence->read_due_ms) {
-        step_send(presence, PROXY_NAME_RENEW, NULL);
+        step_send(presence, PROXY_NAME_RENEW, NULL, false);
     } else {
         presence->is_reading = true;
         presence->read_due_ms = 0;

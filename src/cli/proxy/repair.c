@@ -84,6 +84,13 @@ static void listing_take(struct proxy_repair *repair, const struct proxy_answer 
         round_end(repair, false, now_ms + ROUND_MS);
         return;
     }
+    /* A new address is another host, whose empty listing says nothing about the instances. */
+    const char *source = proxy_answer_header(answer, "X-Raftkv-Source");
+    if (store->is_by_address && *source != '\0' && strcmp(source, repair->proxy->address) != 0) {
+        store->is_name_doubted = true;
+        round_end(repair, false, now_ms + ROUND_MS);
+        return;
+    }
     proxy_reconcile_follow(store, repair->proxy->members.cluster,
                            proxy_answer_number(answer, PROXY_RESTORED_HEADER));
     if (proxy_answer_code(answer) == ERROR_TOKEN_NOT_FOUND) {
