@@ -4976,7 +4976,7 @@ paths:
         instance. The instance keeps its existing checks unless the request has `replace-existing-checks`. A check
         that is registered again keeps its status and output. A new instance
         [displaces](docs/reference/services.md#reused-addresses) failed instances with the same address and
-        port.
+        port, and the response names them in `X-Raftkv-Warning`.
 
         **Sidecars.** `Connect.SidecarService` registers a second instance, `ID-sidecar-proxy`, with the kind
         `connect-proxy` and an alias check. The sidecar can have its own `Address`, `Port`, `Tags`, `Meta` and
@@ -5519,6 +5519,9 @@ paths:
       responses:
         "200":
           description: An object that maps instance IDs to service instances.
+          headers:
+            X-Raftkv-Hint:
+              $ref: "#/components/headers/X-Raftkv-Hint"
           content:
             application/json:
               schema:
@@ -5654,6 +5657,9 @@ paths:
           $ref: "#/components/responses/Denied"
         "404":
           description: The host has no such instance.
+          headers:
+            X-Raftkv-Hint:
+              $ref: "#/components/headers/X-Raftkv-Hint"
           content:
             application/json:
               schema:
@@ -9437,7 +9443,8 @@ components:
     X-Raftkv-Hint:
       description: |
         Advice for people, whose wording may change. It suggests `keys` and `recurse` if the name of a missing key is
-        that of a folder, unless the request has `raw` or `at`.
+        that of a folder, unless the request has `raw` or `at`. An empty list of a host's services points to the
+        catalog, and the 404 for the health of an instance names another host that has its ID.
       schema:
         type: string
     X-Raftkv-Outcome:
@@ -12399,7 +12406,7 @@ components:
         Interval: {$ref: "#/components/schemas/Duration"}
         Timeout: {$ref: "#/components/schemas/Duration"}
         DeregisterCriticalServiceAfter: {$ref: "#/components/schemas/Duration"}
-        HTTP: {type: string}
+        HTTP: {type: string, description: "A URL, or a path on the instance's address and port."}
         Method: {type: string}
         Header: {type: object, additionalProperties: {type: array, items: {type: string}}}
         Body: {type: string}
