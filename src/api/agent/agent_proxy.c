@@ -4,6 +4,7 @@
 
 #include "api/access.h"
 #include "api/agent/agent_render.h"
+#include "api/answer.h"
 #include "api/caller.h"
 #include "api/propose.h"
 #include "api/readable.h"
@@ -42,6 +43,7 @@ void agent_proxy_list_begin(struct catalog_list *list, const struct api_call *ca
     char text[RK_ADDRESS_SIZE_MAX + 1];
     host_of(call, node, &host);
     http_response_header_u64(response, PROXY_TIME_HEADER, node->cluster_time_ms);
+    api_name_cluster(response, node);
     if (call->parameters.host == NULL) { /* the listing is that of this address */
         caller_text(call, text);
         http_response_header(response, "X-Raftkv-Source", text);
