@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/net/local_proxy.h"
+#include "base/net/origin.h"
 
 /* An election can restart the check's TTL once, and the proxy reads it only every few seconds. */
 enum { SUCCESSION_MS = (2 * PROXY_CHECK_TTL_MS) + 4000 };
@@ -47,4 +48,24 @@ bool proxy_name_gain(struct proxy_name *name, uint64_t now_ms)
 
     name->taken_ms = 0;
     return is_successor;
+}
+
+bool proxy_name_is_elsewhere(const struct proxy_addresses *addresses)
+{
+    return *addresses->host != '\0' && strcmp(addresses->host, addresses->current) != 0 &&
+           !addresses->is_local(addresses->host);
+}
+
+const char *proxy_name_former_address(const struct proxy_addresses *addresses, bool holds_name)
+{
+    /* A registration from another machine can move the host, which the holder of the name then moves back.
+     * Over loopback, the host has the address that the member advertises, whatever that is. */
+    const bool is_moved_away = holds_name && proxy_name_is_elsewhere(addresses) &&
+                               !rk_host_is_loopback(rk_bytes_of(addresses->current));
+    const char *before =
+        *addresses->stored == '\0' || is_moved_away ? addresses->host : addresses->stored;
+
+    /* A machine with several addresses has not moved until another registration has moved its host. */
+    return strcmp(addresses->host, addresses->current) == 0 || !addresses->is_local(before) ? before
+                                                                                            : NULL;
 }

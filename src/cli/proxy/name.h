@@ -36,4 +36,17 @@ enum proxy_name_step proxy_name_judge(struct proxy_name *name, const char *notes
 /* Call when the machine has got the name. Returns whether its last holder was already dead when this proxy first saw it. */
 bool proxy_name_gain(struct proxy_name *name, uint64_t now_ms);
 
+/* The addresses by which the proxy notices a move. An unknown one is "". */
+struct proxy_addresses {
+    const char *stored;  /* from which it has registered its instances */
+    const char *current; /* from which its requests come now */
+    const char *host;    /* that the catalog has for the name */
+    bool (*is_local)(const char *address);
+};
+
+/* Whether the catalog has the name at another machine's address. */
+bool proxy_name_is_elsewhere(const struct proxy_addresses *addresses);
+/* Returns the address that the instances have, or NULL if they can keep it although it is not the current one. */
+const char *proxy_name_former_address(const struct proxy_addresses *addresses, bool holds_name);
+
 #endif

@@ -2,7 +2,6 @@
 
 #include "base/clock.h"
 #include "base/net/http_status.h"
-#include "base/net/origin.h"
 #include "cli/proxy/reconcile.h"
 #include "cli/proxy/registrations.h"
 #include "cli/reply.h"
@@ -57,13 +56,9 @@ static void name_yield(struct proxy_presence *presence, const char *notes)
     presence->has_claimed = false;
 }
 
-static bool is_foreign(const struct proxy *proxy, const char *address)
-{
-    return *address != '\0' && strcmp(address, proxy->address) != 0 && !proxy_has_address(address);
-}
-
 /* A proxy whose token may not register the check uses a free name too. */
-static void name_use(struct proxy_presence *presence, const char *host, uint64_t now_ms)
+static void name_use(struct proxy_presence *presence, const struct proxy_addresses *addresses,
+                     uint64_t now_ms)
 {
     struct proxy *proxy = presence->proxy;
 
@@ -77,13 +72,8 @@ static void name_use(struct proxy_presence *presence, const char *host, uint64_t
     if (presence->has_claimed) {
         cli_note(proxy->cli, "this machine is %s", proxy->name);
     }
-    /* A registration from another machine can move the host, which the holder of the name then moves back.
-     * Over loopback, the host has the address that the member advertises, whatever that is. */
-    const bool is_moved_away = proxy->store.holds_name && is_foreign(proxy, host) &&
-                               !rk_host_is_loopback(rk_bytes_of(proxy->address));
-    const char *before = *proxy->store.source == '\0' || is_moved_away ? host : proxy->store.source;
-    /* A machine with several addresses has not moved until another registration has moved its host. */
-    if (strcmp(host, proxy->address) == 0 || !proxy_has_address(before)) {
+    const char *before = proxy_name_former_address(addresses, proxy->store.holds_name);
+    if (before != NULL) {
         proxy_reconcile_address(&proxy->store, before, proxy->address);
     }
     presence->has_verdict = true;
@@ -99,6 +89,8 @@ static void check_judge(struct proxy_presence *presence, const struct proxy_answ
     const char *notes = reply_text(json_object_get(checks, PROXY_CHECK), "Notes");
     const char *source = proxy_answer_header(answer, "X-Raftkv-Source");
     const char *host = proxy_answer_header(answer, PROXY_HOST_ADDRESS_HEADER);
+    const struct proxy_addresses addresses = {store->source, proxy->address, host,
+                                              proxy_has_address};
     char place[PLACE_SIZE];
 
     if (store->is_by_address && strcmp(source, proxy->address) != 0) {
@@ -117,14 +109,14 @@ static void check_judge(struct proxy_presence *presence, const struct proxy_answ
         name_yield(presence, notes);
     } else if (step == PROXY_NAME_CLAIM &&
                (now_ms < presence->claim_due_ms || presence->has_claimed)) {
-        name_use(presence, host, now_ms);
+        name_use(presence, &addresses, now_ms);
     } else {
         const bool is_back = !store->is_by_address && strcmp(store->source, source) == 0;
-        step_send(presence, step, is_foreign(proxy, host) ? host : NULL, is_back);
+        step_send(presence, step, proxy_name_is_elsewhere(&addresses) ? host : NULL, is_back);
     }
     if (store->holds_name) {
         presence->read_due_ms = now_ms + READ_MS;
-        name_use(presence, host, now_ms);
+        name_use(presence, &addresses, now_ms);
     }
     presence->epoch = step != PROXY_NAME_REMOVE ? store->epoch : presence->epoch;
     json_decref(checks);

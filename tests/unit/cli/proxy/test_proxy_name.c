@@ -99,8 +99,37 @@ START_TEST(restore_does_not_give_the_name_to_a_clone)
 }
 END_TEST
 
+static bool is_local(const char *address)
+{
+    return strncmp(address, "10.", 3) == 0 || strcmp(address, "127.0.0.1") == 0;
+}
+
+START_TEST(instances_follow_the_machine_and_its_host_is_moved_back)
+{
+    static const struct {
+        struct proxy_addresses addresses;
+        bool holds_name;
+        const char *former;
+    } cases[] = {
+        {{"192.0.2.1", "10.0.0.1", "192.0.2.1", is_local}, true, "192.0.2.1"}, /* a new address */
+        {{"10.0.0.2", "10.0.0.1", "10.0.0.2", is_local}, true, NULL}, /* a second address */
+        {{"10.0.0.2", "10.0.0.1", "10.0.0.1", is_local}, true, "10.0.0.2"},
+        {{"10.0.0.1", "10.0.0.1", "192.0.2.1", is_local}, true, "192.0.2.1"}, /* moved away */
+        {{"10.0.0.1", "10.0.0.1", "192.0.2.1", is_local}, false, NULL},
+        {{"127.0.0.1", "127.0.0.1", "192.0.2.1", is_local}, true, NULL},
+        {{"", "10.0.0.1", "192.0.2.1", is_local}, false, "192.0.2.1"},
+    };
+
+    for (size_t i = 0; i < RK_COUNT_OF(cases); i++) {
+        ck_assert_pstr_eq(proxy_name_former_address(&cases[i].addresses, cases[i].holds_name),
+                          cases[i].former);
+    }
+}
+END_TEST
+
 TEST_SUITE(proxy_name)
 {
+    tcase_add_test(tcase, instances_follow_the_machine_and_its_host_is_moved_back);
     tcase_add_test(tcase, starting_proxy_tells_its_own_check_from_others);
     tcase_add_test(tcase, inode_decides_without_a_cookie);
     tcase_add_test(tcase, running_proxy_never_removes_the_check_of_a_lookalike);
