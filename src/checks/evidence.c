@@ -43,7 +43,7 @@ static bool is_answered(const struct runner *runner, const struct registry_item 
            (registry_check_status(check) == REGISTRY_PASSING ||
             registry_check_cause(check) == REGISTRY_CAUSE_STANDBY) &&
            check_interval_ms(check) * check_failures_needed(check) <= check_interval_ms(host) &&
-           check_timeout_ms(check) <= PROBE_TIMEOUT_DEFAULT_MS &&
+           check_timeout_ms(check) * check_failures_needed(check) <= PROBE_TIMEOUT_DEFAULT_MS &&
            connects_to_host(&runner->root->registry, check, host) &&
            !confirm_is_doubted(runner, hash);
 }

@@ -4,7 +4,8 @@
 #include "base/text/parse.h"
 #include "registry/probed.h"
 
-#define PORT_TEXT REGISTRY_HOST_PORT_TEXT
+#define PORT_TEXT     REGISTRY_HOST_PORT_TEXT
+#define LISTENED_TEXT ": has listened" /* with it, an output must still fit OUTPUT_SIZE */
 
 enum {
     OUTPUT_SIZE = 80,
@@ -85,23 +86,39 @@ uint16_t host_known_port(const struct registry_root *root, const struct registry
     return known_among(&ports, check);
 }
 
-uint16_t host_answered(const struct registry_root *root, const struct registry_item *check,
-                       bool is_accepted, struct host_probes *probes)
+static bool has_listened(const struct registry_item *check)
 {
+    const struct rk_bytes output = registry_text(&check->record, REGISTRY_CHECK_OUTPUT);
+
+    return output.size > 0 &&
+           memmem(output.data, output.size, LISTENED_TEXT, strlen(LISTENED_TEXT)) != NULL;
+}
+
+uint16_t host_result_write(const struct registry_root *root, const struct registry_item *check,
+                           enum probe_connection connection, struct host_probes *probes,
+                           struct rk_buf *output)
+{
+    const bool is_alive = connection == PROBE_ANSWERED || connection == PROBE_REFUSED;
     struct ports ports;
 
     ports_read(root, check, &ports);
-    const uint16_t known = known_among(&ports, check);
-    if (ports.has_own_instance || is_accepted) {
-        *probes = (struct host_probes){.port = probes->port,
-                                       .accepted_port = ports.has_own_instance ? 0 : probes->port};
-        return probes->port;
-    }
+    uint16_t port = known_among(&ports, check);
     /* A program that has accepted connections and then exits must still leave with its machine. */
-    const bool is_kept = known != 0 && known == probes->accepted_port;
-    probes->refusals = is_kept ? 0 : probes->refusals + probes->misses + 1;
-    probes->misses = 0;
-    return is_kept ? known : 0;
+    bool listens = port != 0 && has_listened(check);
+    if (connection == PROBE_ANSWERED || (is_alive && ports.has_own_instance)) {
+        port = probes->port;
+        listens = !ports.has_own_instance;
+    } else if (is_alive && !listens) {
+        port = 0;
+        probes->refusals += probes->misses + 1;
+    }
+    probes->misses = is_alive ? 0 : probes->misses + 1;
+    rk_buf_append_text(output, is_alive ? HOST_ALIVE_TEXT : HOST_SILENT_TEXT);
+    if (port != 0) {
+        rk_buf_append_text(output, listens ? LISTENED_TEXT PORT_TEXT : PORT_TEXT);
+        rk_buf_append_u64(output, port);
+    }
+    return port;
 }
 
 uint16_t host_next_port(const struct registry_root *root, const struct registry_item *check,
@@ -129,13 +146,4 @@ void host_target_write(const struct registry_item *check, uint16_t port, struct 
     rk_buf_append(target, address.data, address.size);
     rk_buf_append_text(target, is_ipv6 ? "]:" : ":");
     rk_buf_append_u64(target, port);
-}
-
-void host_output_write(bool is_alive, uint16_t known_port, struct rk_buf *output)
-{
-    rk_buf_append_text(output, is_alive ? HOST_ALIVE_TEXT : HOST_SILENT_TEXT);
-    if (known_port != 0) {
-        rk_buf_append_text(output, PORT_TEXT);
-        rk_buf_append_u64(output, known_port);
-    }
 }

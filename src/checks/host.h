@@ -12,6 +12,7 @@
 #ifndef RK_CHECKS_HOST_H
 #define RK_CHECKS_HOST_H
 
+#include "checks/probe.h"
 #include "registry/read.h"
 
 #define HOST_ALIVE_TEXT  "Agent alive and reachable"
@@ -20,25 +21,23 @@
 
 /* What one member remembers of its probes of a host. Starts zeroed. */
 struct host_probes {
-    uint16_t port; /* of the latest probe */
-    uint16_t
-        accepted_port; /* has accepted a connection, although no instance had the host's address */
+    uint16_t port;     /* of the latest probe */
     uint32_t misses;   /* consecutive probes without a response */
     uint32_t refusals; /* probes that have made no port known, up to the last refusal */
 };
 
 /* Returns the known port, or 0 if there is none or a healthy host no longer registers it. */
 uint16_t host_known_port(const struct registry_root *root, const struct registry_item *check);
-/* Records that probes->port has accepted or refused a connection. Returns the new known port, or 0. */
-uint16_t host_answered(const struct registry_root *root, const struct registry_item *check,
-                       bool is_accepted, struct host_probes *probes);
+/* Records the result of the probe of probes->port, and appends the check's output. Returns the new known port, or 0. */
+uint16_t host_result_write(const struct registry_root *root, const struct registry_item *check,
+                           enum probe_connection connection, struct host_probes *probes,
+                           struct rk_buf *output);
 /* Returns the port to probe after `misses` attempts without a response, or 0 if there is none. Every
  * second attempt uses the known port, and the others cycle through the registered ports. */
 uint16_t host_next_port(const struct registry_root *root, const struct registry_item *check,
                         uint32_t misses, uint32_t refusals);
 
-/* These append "ADDRESS:PORT" and the check's output, respectively. */
+/* Appends "ADDRESS:PORT". */
 void host_target_write(const struct registry_item *check, uint16_t port, struct rk_buf *target);
-void host_output_write(bool is_alive, uint16_t known_port, struct rk_buf *output);
 
 #endif

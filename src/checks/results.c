@@ -83,12 +83,9 @@ static void host_take(struct runner *runner, struct job *job, const struct regis
                       enum probe_connection connection)
 {
     const bool is_alive = connection == PROBE_ANSWERED || connection == PROBE_REFUSED;
-    const struct registry_root *root = &runner->root->registry;
-    const uint16_t port = is_alive
-                              ? host_answered(root, check, connection == PROBE_ANSWERED, &job->host)
-                              : host_known_port(root, check);
+    const uint16_t port =
+        host_result_write(&runner->root->registry, check, connection, &job->host, &job->output);
 
-    job->host.misses += !is_alive;
     job->is_relying = job->is_relying && connection == PROBE_SILENT &&
                       job->host.misses < check_failures_needed(check);
     if (!is_alive && connection != PROBE_SILENT) {
@@ -96,7 +93,6 @@ static void host_take(struct runner *runner, struct job *job, const struct regis
     } else if (!is_alive && port == 0) {
         unknown_host_take(runner, job, check);
     } else {
-        host_output_write(is_alive, port, &job->output);
         results_take(runner, job, check, is_alive ? REGISTRY_PASSING : REGISTRY_CRITICAL,
                      !is_alive);
     }

@@ -48,8 +48,7 @@ bool registry_host_is_local(struct rk_bytes host)
 bool registry_host_has_address(const struct registry_item *check, struct rk_bytes address)
 {
     return address.size == 0 || registry_host_is_local(address) ||
-           registry_hosts_equal(address, registry_text(&check->record, REGISTRY_CHECK_ORIGIN)) ||
-           registry_hosts_equal(address, check->node);
+           registry_hosts_equal(address, registry_text(&check->record, REGISTRY_CHECK_ORIGIN));
 }
 
 bool registry_target_read(const struct registry_record *check, struct registry_target *ret)

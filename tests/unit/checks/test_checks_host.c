@@ -111,7 +111,7 @@ END_TEST
 
 static void register_elsewhere(uint32_t port)
 {
-    world.instance_address = "192.0.2.77";
+    world.instance_address = port == 1 ? "h" : "192.0.2.77"; /* ?node= can name any machine */
     world_register(port, NULL);
     world.instance_address = NULL;
 }
@@ -151,8 +151,15 @@ START_TEST(instance_that_accepts_at_its_source_leaves_even_after_it_exits)
     world.targets[_i].connection = PROBE_ANSWERED;
     world_run(16 * SECOND);
     targets_set(4, PROBE_REFUSED);
-    world_run(MINUTE);
-    ck_assert(leaves_with_its_machine());
+    for (uint32_t boot = 0; boot < 2; boot++) {
+        for (uint32_t member = 0; member < 3; member++) {
+            member_restart(member);
+        }
+        world_run(MINUTE);
+        world.criticals = 0;
+        ck_assert(leaves_with_its_machine());
+        targets_set(4, PROBE_REFUSED);
+    }
 }
 END_TEST
 
@@ -200,7 +207,9 @@ static const struct {
     {{.interval_ms = 2000}, true},
     {{.interval_ms = 5000}, true},
     {{.interval_ms = 6000}, false},
-    {{.interval_ms = 2000, .critical = 3}, false},
+    {{.interval_ms = 2000, .timeout_ms = 1000, .critical = 3}, false},
+    {{.interval_ms = 1000, .timeout_ms = 1000, .critical = 3}, true},
+    {{.interval_ms = 1000, .critical = 3}, false},
     {{.interval_ms = 2000, .timeout_ms = 30000}, false},
     {{.interval_ms = 2000, .tag = REGISTRY_CHECK_TCP, .text = {(const uint8_t *)"db:2", 4}}, false},
 };
