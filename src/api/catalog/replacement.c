@@ -81,8 +81,9 @@ void replacement_warn_displaced(struct api_call *call, const char *node, const c
 {
     char text[WARNINGS_SIZE_MAX];
 
-    (void)snprintf(text, sizeof(text),
-                   "displaced the failed instance \"%.255s\" of host \"%.128s\"", id, node);
+    /* The token could have deregistered the instance, but may lack the right to read its host. */
+    (void)snprintf(text, sizeof(text), "displaced the failed instance \"%.255s%s%.128s\"", id,
+                   call->access == NULL ? "\" of host \"" : "", call->access == NULL ? node : "");
     for (char *at = text; *at != '\0'; at++) {
         if (*at < ' ' || *at > '~' || *at == ';') {
             *at = '?';

@@ -34,7 +34,8 @@ bool sm_displace_is_new(const struct sm *sm, const struct registry_registration 
 }
 
 /* The caller needs the rights for a deregistration. Without them the registration still succeeds. */
-static bool is_authorized(const struct sm *sm, struct rk_bytes node, struct rk_bytes id)
+static bool is_authorized(const struct sm *sm, const struct acl_rights *caller,
+                          struct rk_bytes node, struct rk_bytes id)
 {
     const struct sm_command command = {
         .type = SM_COMMAND_DEREGISTER,
@@ -42,11 +43,11 @@ static bool is_authorized(const struct sm *sm, struct rk_bytes node, struct rk_b
     const struct sm_root root = sm_view(sm);
     struct rk_buf denial;
 
-    if (sm->caller == NULL) {
+    if (caller == NULL) {
         return true;
     }
     /* The registration that raises the cluster to feature level 5 is not yet marked as strict. */
-    struct acl_rights rights = *sm->caller;
+    struct acl_rights rights = *caller;
     rights.is_strict = true;
     rk_buf_init(&denial, DENIAL_SIZE_MAX);
     const bool is_allowed = sm_authorize_command(
@@ -112,6 +113,27 @@ static bool target_resolve(const struct registry_record *check,
     return connects;
 }
 
+/* A successor may add its check later, or have only a TTL. */
+static bool is_unchecked_twin(const struct registry_registration *it,
+                              const struct registry_record *other)
+{
+    struct registry_record record;
+    struct rk_bytes bytes;
+    struct rk_bytes id;
+
+    for (struct rk_bytes rest = it->checks; registry_check_next(&rest, &id, &bytes);) {
+        if (registry_record_read(REGISTRY_CHECK, bytes, &record) &&
+            registry_check_connects(&record)) {
+            return false;
+        }
+    }
+    return registry_record_read(REGISTRY_SERVICE, it->service_record, &record) &&
+           rk_bytes_compare(record.fields[REGISTRY_SERVICE_NAME],
+                            other->fields[REGISTRY_SERVICE_NAME]) == 0 &&
+           rk_bytes_compare(record.fields[REGISTRY_SERVICE_TAGS],
+                            other->fields[REGISTRY_SERVICE_TAGS]) == 0;
+}
+
 static bool has_target(const struct registry_root *root, const struct registry_registration *it,
                        const struct registry_target *wanted)
 {
@@ -150,7 +172,7 @@ static bool is_other_role(const struct registry_root *root, const struct registr
             registry_get(root, REGISTRY_SERVICE, node, id, &instance) &&
             target_resolve(&check.record, &instance.record, node_address(root, it, node),
                            &target) &&
-            !has_target(root, it, &target)) {
+            !has_target(root, it, &target) && !is_unchecked_twin(it, &instance.record)) {
             return true;
         }
     }
@@ -177,7 +199,7 @@ static bool instance_remove(struct sm *sm, raft_index index, const struct regist
     struct registry_item sidecar;
 
     if (is_registered_by(it, node, id) || (level != 0 && sm->feature_level >= level) ||
-        !is_authorized(sm, node, id)) {
+        !is_authorized(sm, sm->caller, node, id)) {
         return false;
     }
     const bool has_sidecar =
@@ -247,7 +269,8 @@ void sm_displace(struct sm *sm, raft_index index, const struct registry_registra
     }
 }
 
-static uint32_t registration_level(const struct sm *sm, const struct registry_registration *it)
+static uint32_t registration_level(const struct sm *sm, const struct acl_rights *caller,
+                                   const struct registry_registration *it)
 {
     const struct registry_root root = sm_registry(sm);
     struct registry_item instance = {.node = it->node, .id = it->service_id};
@@ -272,24 +295,37 @@ static uint32_t registration_level(const struct sm *sm, const struct registry_re
     while (registry_part_take(&rest, &node) && registry_part_take(&rest, &id)) {
         const uint32_t own =
             is_registered_by(it, node, id) ? 0 : sparing_level(&root, it, node, id);
-        level = own > level ? own : level;
+        level = own > level && is_authorized(sm, caller, node, id) ? own : level;
     }
     rk_buf_done(&found);
     return level;
 }
 
-uint32_t sm_displace_level(const struct sm *sm, struct rk_bytes command)
+static uint32_t command_level(const struct sm *sm, const struct acl_rights *caller,
+                              struct rk_bytes command)
 {
-    struct sm_command decoded;
+    struct sm_command it;
+    struct acl_rights rights;
 
-    if (sm->feature_level >= SM_ROLES_LEVEL ||
-        sm_command_decode(sm_command_unguarded(command), &decoded) != RK_OK) {
+    if (command.size == 0 || sm_command_decode(command, &it) != RK_OK) {
         return 0;
     }
-    if (decoded.type == SM_COMMAND_APP_HEARTBEAT) {
-        const struct rk_bytes inner = decoded.heartbeat.registration;
-        return inner.size > 0 ? sm_displace_level(sm, inner) : 0;
+    if (it.type == SM_COMMAND_GUARDED) {
+        return acl_rights_of(sm->registry.rows.root, it.guarded.accessor,
+                             it.guarded.allows_by_default, &rights)
+                   ? command_level(sm, &rights, it.guarded.command)
+                   : 0;
     }
-    return decoded.type == SM_COMMAND_ONCE ? sm_displace_level(sm, decoded.once.command)
-                                           : registration_level(sm, &decoded.registration);
+    if (it.type == SM_COMMAND_ONCE || it.type == SM_COMMAND_APP_HEARTBEAT) {
+        return command_level(
+            sm, caller, it.type == SM_COMMAND_ONCE ? it.once.command : it.heartbeat.registration);
+    }
+    return registration_level(sm, caller, &it.registration);
+}
+
+uint32_t sm_displace_level(const struct sm *sm, struct rk_bytes command)
+{
+    return sm->feature_level < SM_ROLES_LEVEL
+               ? command_level(sm, NULL, sm_command_unannotated(command))
+               : 0;
 }

@@ -102,6 +102,7 @@ put_as "$TOKEN" 2 agent/service/register '{"Name": "billing", "Port": 80}'
 field_is catalog/service/orders length 1 || fail "displaced without the right to deregister it"
 token_for 'service "billing" { policy = "write" } service "orders" { policy = "write" }'
 put_as "$TOKEN" 2 agent/service/register '{"Name": "billing", "ID": "second", "Port": 80}'
+[ "$(header X-Raftkv-Warning)" = 'displaced the failed instance "orders"' ] || fail "$(header X-Raftkv-Warning)"
 field_is catalog/service/orders length 0 || fail "the failed instance was not displaced"
 log_comes_to_say 2 'event=instance_displaced node=192.0.2.1 service=orders'
 finish

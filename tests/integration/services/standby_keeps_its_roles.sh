@@ -38,7 +38,7 @@ doctor_says() {
 
 python3 "$HERE/checked.py" >"$WORK/ports" &
 CHILDREN+=("$!")
-cluster_new 3 --health-timeout 10m
+cluster_new 3 --health-timeout 10m --acl on --acl-default-policy allow
 cluster_start
 catalog_wait
 wait_for 10 "the target's ports" test -s "$WORK/ports"
@@ -52,9 +52,17 @@ http PUT "$TARGET/primary/503"
 role_register "$FOLLOWER" old primary
 wait_for 20 "the standby's answer" answers_503 old
 SAID=$(role_register "$FOLLOWER" primary primary)
-[[ $SAID == *'displaced the failed instance "old" of host "box"'* ]] || fail "the command said: $SAID"
+[[ $SAID == *'displaced the failed instance "old"'* ]] || fail "the command said: $SAID"
 wait_for 20 "the successor's answer" answers_503 primary
 listed_is '' primary || fail "the predecessor has stayed"
+
+note "a token that could not displace the standby does not raise the level"
+http PUT "$(url "$LEADER")/v1/acl/bootstrap?insecure-peers"
+ROOT=$(jq -r .SecretID <<<"$BODY")
+as "$ROOT" 200 PUT "$LEADER" acl/policy -d '{"Name": "p", "Rules": "service \"db\" { policy = \"read\" }"}'
+as "$ROOT" 200 PUT "$LEADER" acl/token -d '{"Policies": [{"Name": "p"}]}'
+as "$(jq -r .SecretID <<<"$BODY")" 200 PUT "$LEADER" 'agent/service/register?node=box' -d "{\"Name\": \"other\", \"Port\": $OPEN}"
+level_is 12 || fail "the level has risen for a token without the right"
 
 note "another role displaces nothing while the level cannot be raised"
 node_stop "$OTHER"

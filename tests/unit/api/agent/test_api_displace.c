@@ -278,6 +278,26 @@ START_TEST(standby_is_displaced_only_by_a_successor_with_its_target)
 }
 END_TEST
 
+START_TEST(successor_without_a_probe_is_known_by_its_name_and_tags)
+{
+    level_set(SM_ROLES_LEVEL);
+    add("old", 80, HTTP("/h") ",\"Tags\":[\"a\"]");
+    report_failure("service:old", STANDBY);
+    add("old", 80,
+        _i == 0 ? TTL ",\"ID\":\"2\",\"Tags\":[\"a\"]" : TTL ",\"ID\":\"2\",\"Tags\":[\"b\"]");
+    ck_assert_uint_eq(get("/v1/agent/service/old")->status, _i == 0 ? 404 : 200);
+}
+END_TEST
+
+START_TEST(path_at_an_unlisted_address_gets_a_warning)
+{
+    add("own", 80, HTTP("/h"));
+    ck_assert_ptr_null(header("X-Raftkv-Warning"));
+    register_at(REGISTER "?node=apart", "other", 80, HTTP("/h") ",\"Address\":\"192.0.2.9\"");
+    ck_assert_ptr_nonnull(strstr(header("X-Raftkv-Warning"), "check-targets"));
+}
+END_TEST
+
 START_TEST(other_role_is_displaced_if_it_is_dead_or_below_level_13)
 {
     level_set(SM_ROLES_LEVEL - (_i == 0));
@@ -334,6 +354,8 @@ TEST_SUITE(api_displace)
     tcase_add_test(tcase, index_follows_a_node_and_is_emptied);
     tcase_add_loop_test(tcase, standby_is_displaced_only_by_a_successor_with_its_target, 0,
                         sizeof(targets) / sizeof(targets[0]));
+    tcase_add_loop_test(tcase, successor_without_a_probe_is_known_by_its_name_and_tags, 0, 2);
+    tcase_add_test(tcase, path_at_an_unlisted_address_gets_a_warning);
     tcase_add_loop_test(tcase, other_role_is_displaced_if_it_is_dead_or_below_level_13, 0, 2);
     tcase_add_loop_test(tcase, successor_displaces_its_own_role_and_the_response_names_it, 0, 2);
     tcase_add_loop_test(tcase, host_with_own_and_foreign_instances_gets_a_warning, 0, 2);
