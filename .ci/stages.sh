@@ -322,6 +322,10 @@ stage_slow() {
     gcc_build all && make_tests check-integration ONLY="${slow_runs[*]}"
 }
 
+stage_registry() {
+    gcc_build all && make_reporting check-registry RUNS=10 SEED=1
+}
+
 stage_slow-hardware() {
     gcc_build all || return 1
     make_reporting check-slow-hardware

@@ -1,0 +1,16 @@
+#!/bin/bash
+# HTTP and DNS lookups offer what runs on a fleet, and nothing else. Replays one burst of events, unless
+# `make check-registry` sets REGISTRY_RUNS. Needs root.
+# shellcheck source-path=SCRIPTDIR source=../lib.sh
+. "$(dirname "$0")/../lib.sh"
+
+PYTHON=/usr/bin/python3 # Debian's, which has Debian's modules
+$PYTHON -c 'import dns.query' 2>/dev/null || skip "python3-dnspython is not there"
+unshare --net --uts --pid --fork --mount-proc ip link add type veth 2>/dev/null || skip "cannot make namespaces"
+
+arguments=(--replay "$HERE/trial/quick.events")
+if [ -n "${REGISTRY_RUNS:-}" ]; then
+    arguments=(--runs "$REGISTRY_RUNS" ${SEED:+--seed "$SEED"} ${EVENTS:+--events "$EVENTS"} ${JOBS:+--jobs "$JOBS"})
+fi
+TMPDIR=$WORK $PYTHON -B "$HERE/trial/play.py" "$RAFTKVD" "$RK_BUILD/raftkv" "${arguments[@]}" || fail "play.py"
+finish

@@ -1,0 +1,153 @@
+"""What runs, and what lookups must therefore return. Nothing here depends on a response of the cluster."""
+import dataclasses
+
+from network import Machine
+
+SERVICES = {"web": ["web"], "api": ["api"], "database": ["primary", "replica"]}
+
+
+@dataclasses.dataclass(eq=False)
+class Program:
+    """A port of a machine. Each start of the program creates new instances."""
+    machine: Machine
+    port: str
+    kind: str  # a key of SERVICES
+    way: str  # curl, curl-address (which names the address), register, run or run-direct (past the proxy)
+    check: str  # http, tcp or none
+    ids: str  # fixed or new
+    owner: Machine  # registers the program, and is a laptop if it is not `machine`
+    role: str = "replica"
+    process: object = None
+    starts_at_boot: bool = True
+
+    @property
+    def is_wrapped(self):
+        return self.way.startswith("run")
+
+    @property
+    def is_foreign(self):
+        return self.owner is not self.machine
+
+    @property
+    def names_address(self):
+        return self.is_foreign or self.way == "curl-address"
+
+    @property
+    def host(self):
+        is_anonymous = self.way.startswith("curl") and not self.owner.has_proxy
+        return self.owner.address if is_anonymous else self.owner.label
+
+
+@dataclasses.dataclass(eq=False)
+class Instance:
+    program: Program
+    service: str
+    id: str
+    host: str
+    addresses: list  # all that its machine has had since, with the current one last
+    is_stored: bool  # by a named proxy
+    edited: int  # the last burst that changed its registration
+    touched: int = 0  # the last burst that gave it time to settle
+    is_running: bool = True
+    is_registered: bool = True
+    is_lost: bool = False  # by a restore or a new address, and nothing can register it again
+    is_returning: bool = False  # a restore has changed it, and its machine has yet to repair that
+    has_responded: bool = False  # its host has been up for long enough to arm the host check
+
+    def __str__(self):
+        program = self.program
+        return (f"{self.id} on {program.machine.label} at {self.addresses[-1]}:{program.port} "
+                f"({program.way}, check {program.check}{', proxy' if program.owner.has_proxy else ''})")
+
+
+class Model:
+    def __init__(self):
+        self.machines, self.laptops, self.programs, self.instances = {}, {}, {}, []
+        self.drains = {}  # by (host, ID or None); the value None means that a restore may have changed it
+        self.burst, self.backups = 1, {}  # for each burst, the drains at its start
+
+    def current(self, program):
+        return [each for each in self.instances if each.program is program][-len(SERVICES[program.kind]):]
+
+    def on(self, machine):
+        return [each for each in self.instances if each.program.machine is machine]
+
+    def touch(self, instances):
+        for each in instances:
+            each.touched = self.burst
+
+    def expectation(self, instance):
+        return self.is_offered(instance), self.must_be_registered(instance)
+
+    def is_offered(self, instance):
+        """True under invariant 1, False under invariant 2, and None if neither applies."""
+        program = instance.program
+        if not instance.is_running and self.death_shows(instance):
+            return False
+        if instance.is_lost:
+            return None
+        drains = [self.drains.get((instance.host, id), False) for id in (instance.id, None)]
+        has_other_role = program.kind == "database" and instance.service != program.role
+        if not instance.is_registered or has_other_role or (True in drains and instance.is_running):
+            return False
+        return True if instance.is_running and program.machine.is_online and None not in drains else None
+
+    def death_shows(self, instance):
+        program = instance.program
+        if program.is_wrapped:  # its TTL expires
+            return True
+        if program.check != "none":  # unless a successor responds to the check
+            return program.process is None
+        return not program.machine.is_on and not program.is_foreign and instance.has_responded
+
+    def must_be_registered(self, instance):
+        """Invariant 3. During a cut, `service run` has asked for its removal after a minute, nothing can
+        repair a restore, and a clone that takes the machine's name replaces the instances with its IDs."""
+        machine = instance.program.machine
+        has_clone = sum(other.name == machine.name for other in self.machines.values()) > 1
+        if not machine.is_online and (instance.program.is_wrapped or instance.is_returning or has_clone):
+            return False
+        return instance.is_running and instance.is_registered and not instance.is_lost
+
+    def started(self, program):
+        """Returns the new instances, which replace those with their IDs and displace the failed ones."""
+        earlier = [each for each in self.instances if each.program is program]
+        suffix = f"-{len(self.instances)}" if program.ids == "new" else ""
+        new = [Instance(program, service, f"{service}-{program.port}{suffix}", program.host,
+                        [program.machine.address], program.owner.has_proxy and program.way != "run-direct",
+                        self.burst, self.burst) for service in SERVICES[program.kind]]
+        for old in earlier:
+            is_replaced = program.ids == "fixed" and old.host == program.host
+            has_failed = old.touched < self.burst and program.check != "none" and not old.is_lost
+            if old.is_registered and (is_replaced or has_failed):
+                old.is_registered, old.edited = False, self.burst
+        self.instances += new
+        return new
+
+    def moved(self, machine):
+        for each in self.on(machine):
+            follows = (each.is_stored or each.program.is_wrapped) and not each.program.names_address
+            each.addresses.append(machine.address)
+            each.is_lost |= each.is_registered and not follows
+            each.has_responded, each.touched, each.edited = False, self.burst, self.burst
+
+    def restored(self, burst):
+        """Instances that are as they were in the backup get no time to settle."""
+        for each in self.instances:
+            if each.edited >= burst:
+                is_repaired = each.is_stored or (each.program.is_wrapped and each.is_running)
+                each.is_lost |= not is_repaired
+                each.is_returning, each.has_responded, each.edited = True, False, self.burst
+            if each.touched >= burst:
+                each.touched = self.burst
+        stored = {(each.host, id) for each in self.instances for id in (each.id, None)
+                  if each.is_stored and each.is_running}
+        for key, is_drained in self.drains.items():
+            if is_drained != self.backups[burst].get(key, False) and not (is_drained and key in stored):
+                self.drains[key] = None
+
+    def settled(self):
+        for each in self.instances:
+            if each.program.owner.is_online:
+                each.is_returning, each.has_responded = False, not each.is_lost
+        self.burst += 1

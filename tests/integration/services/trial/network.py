@@ -1,0 +1,124 @@
+"""Machines are network namespaces with a link to a router, which is the namespace of this process.
+
+The router silently drops what it cannot deliver. Nothing uses ARP, because all namespaces share one small
+table of neighbours, which many trials at once would fill."""
+import contextlib
+import ctypes
+import itertools
+import os
+import socket
+import subprocess
+from pathlib import Path
+
+from harness.cases import check
+from harness.cluster import Cluster, Node
+from harness.proxy import Proxy
+
+LIBC = ctypes.CDLL(None)
+NAMESPACES = {"net": 0x40000000, "uts": 0x04000000}
+ROUTER, ROUTER_MAC, MACHINE_MAC = "10.0.255.254", "02:00:00:00:00:01", "02:00:00:00:00:02"
+MEMBERS = [f"10.0.0.{number}:8500" for number in (1, 2, 3)]
+ADDRESSES = (f"10.0.{number // 250}.{number % 250 + 1}" for number in itertools.count())
+
+
+def ip(*commands):
+    subprocess.run(["ip", "-batch", "-"], input="\n".join(commands), text=True, check=True)
+
+
+def router_start():
+    ip("link set lo up", f"address add {ROUTER} dev lo", "route add blackhole 10.0.0.0/16")
+    for name in "ip_forward", "conf/all/rp_filter":  # a machine without a route cannot send either
+        Path("/proc/sys/net/ipv4", name).write_text("1")
+
+
+def namespaces_open():
+    return [open(f"/proc/self/ns/{kind}", "rb") for kind in NAMESPACES]
+
+
+def namespaces_enter(files):
+    check(all(LIBC.setns(file.fileno(), 0) == 0 for file in files), "cannot enter a namespace")
+
+
+class Machine:
+    """`label` is unique. `name` is the host name and the proxy's name, which a clone shares."""
+
+    def __init__(self, label, name, raftkv=None, has_proxy=False):
+        self.label, self.name, self.raftkv, self.has_proxy = label, name, raftkv, has_proxy
+        self.address, self.disk, self.proxy = next(ADDRESSES), Path(label).absolute(), None
+        self.is_on, self.is_online, self.namespaces = False, False, []
+        self.disk.mkdir()
+
+    @contextlib.contextmanager
+    def entered(self):
+        """The sockets and processes that the block creates belong to the machine."""
+        home = namespaces_open()
+        try:
+            namespaces_enter(self.namespaces)
+            yield
+        finally:
+            namespaces_enter(home)
+
+    def boot(self):
+        with self.entered():
+            check(LIBC.unshare(sum(NAMESPACES.values())) == 0, "cannot create a namespace")
+            self.namespaces = namespaces_open()
+            socket.sethostname(self.name)
+        ip(f"link add {self.label} address {ROUTER_MAC} up type veth peer name eth0 address {MACHINE_MAC} "
+           f"netns /proc/{os.getpid()}/fd/{self.namespaces[0].fileno()}")
+        self.is_on = True
+        self.configure()
+        if self.has_proxy:
+            flags = ["--node", self.name, "--members-file", str(self.disk / "members")]
+            self.proxy = Proxy(self.raftkv, self.disk, MEMBERS, flags)
+            self.proxy.client, self.proxy.log_path = "127.0.0.1:8500", f"{self.label}.log"
+            with self.entered():
+                self.proxy.__enter__()
+
+    def configure(self):
+        self.connect()
+        with self.entered():
+            ip("link set lo up", "link set eth0 up", "address flush dev eth0",
+               f"address add {self.address} dev eth0", f"route replace default via {ROUTER} dev eth0 onlink",
+               f"neighbour replace {ROUTER} lladdr {ROUTER_MAC} dev eth0")
+
+    def connect(self):
+        ip(f"route add {self.address} dev {self.label}",
+           f"neighbour replace {self.address} lladdr {MACHINE_MAC} dev {self.label}")
+        self.is_online = True
+
+    def disconnect(self):
+        ip(f"route flush dev {self.label}")
+        self.is_online = False
+
+    def halt(self):
+        """The link goes first, so that no peer sees a connection close."""
+        ip(f"link delete {self.label}")
+        self.is_on, self.is_online, self.namespaces = False, False, []
+        if self.proxy:
+            self.proxy.check_alive()
+            self.proxy.kill()
+
+    def environment(self, is_direct=False):
+        addresses = self.proxy.client if self.has_proxy and not is_direct else ",".join(MEMBERS)
+        return ({"PATH": os.environ["PATH"], "RAFTKV_ADDR": addresses, "RAFTKV_CLIENT_ENV": "/dev/null"}
+                | {name: value for name, value in os.environ.items() if name.endswith("SAN_OPTIONS")}
+                | ({"RAFTKV_PROXY_NODE": self.name} if self.has_proxy else {}))
+
+
+class Member(Node):
+    def __init__(self, program, directory, number):
+        self.machine = Machine(f"n{number}", f"n{number}")
+        self.machine.boot()
+        flags = ["--busy-poll=off", "--http-threads=1", "--election-timeout=2s", "--heartbeat-interval=200ms",
+                 f"--dns-listen={self.machine.address}:8600", "--check-targets=10.0.0.0/16"]
+        super().__init__(program, directory, number, flags, self.machine.address, (8500, 8300))
+        del self.environment["RK_LOOPBACK_ONLY"]  # the router reaches nothing else
+
+    def start(self):
+        with self.machine.entered():
+            return super().start()
+
+
+class Members(Cluster):
+    def make_node(self, number):
+        return Member(self.program, self.directory, number)
