@@ -82,6 +82,8 @@ class Fleet(Model):
             self.listen(program, [self.raftkv, "service", "run", *self.flags(first).split(), "--"])
         elif others:  # a database gets its second role after the first one's check has run
             self.listen(program)
+            server = f"{program.machine.address}:{program.port}"
+            wait_for(f"{first} to listen", lambda: try_request(server, "GET", "/").status == 200)
             self.register(first)
             wait_for(f"a response to the check of {first}", lambda: self.has_response(first), every_s=0.3)
             self.register(*others)
@@ -133,7 +135,7 @@ class Fleet(Model):
     def deregister(self, label, port):
         program = self.programs[label, port]
         for each in self.current(program):
-            may_fail = each.is_lost or not each.is_registered
+            may_fail = each.is_lost or each.is_returning or not each.is_registered
             if program.is_wrapped:
                 program.process.terminate()
                 program.process.wait(30 * DEADLINE_FACTOR)
@@ -190,9 +192,7 @@ class Fleet(Model):
         if how == "replaced":
             shutil.rmtree(machine.disk)
             machine.disk.mkdir()
-            for each in self.on(machine):
-                each.is_lost |= each.is_returning
-                each.is_stored &= each.program.is_foreign
+            self.wiped(machine)
         machine.boot()
         for program in self.programs_of(machine):
             if program.starts_at_boot:
@@ -237,11 +237,14 @@ class Fleet(Model):
         self.machines[label].disconnect()
 
     def reconnect(self, label):
+        """A machine that returns still writes to the host of its name, which a clone may have taken."""
         self.machines[label].connect()
+        for other in self.machines.values():
+            if other.name == self.machines[label].name and other.label != label:
+                self.touch(self.on(other))
 
     def reset(self, label):
-        """Aborts the machine's connections to the members."""
-        self.spawn(self.machines[label], "ss -HKt dst 10.0.0.0/16".split()).wait()
+        self.machines[label].drop_connections()
 
     # ---- Events of the cluster ----
 

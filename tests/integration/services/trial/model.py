@@ -72,6 +72,9 @@ class Model:
     def on(self, machine):
         return [each for each in self.instances if each.program.machine is machine]
 
+    def shares_name(self, machine):
+        return sum(other.name == machine.name for other in self.machines.values()) > 1
+
     def touch(self, instances):
         for each in instances:
             each.touched = self.burst
@@ -104,8 +107,8 @@ class Model:
         """Invariant 3. During a cut, `service run` has asked for its removal after a minute, nothing can
         repair a restore, and a clone that takes the machine's name replaces the instances with its IDs."""
         machine = instance.program.machine
-        has_clone = sum(other.name == machine.name for other in self.machines.values()) > 1
-        if not machine.is_online and (instance.program.is_wrapped or instance.is_returning or has_clone):
+        if not machine.is_online and (instance.program.is_wrapped or instance.is_returning
+                                      or self.shares_name(machine)):
             return False
         return instance.is_running and instance.is_registered and not instance.is_lost
 
@@ -131,14 +134,22 @@ class Model:
             each.is_lost |= each.is_registered and not follows
             each.has_responded, each.touched, each.edited = False, self.burst, self.burst
 
+    def wiped(self, machine):
+        """Without its disk, its address and a name of its own, nothing links a machine to its drains."""
+        for each in self.on(machine):
+            each.is_lost |= each.is_returning
+            each.is_stored &= each.program.is_foreign
+        if self.shares_name(machine):
+            self.drains |= {key: None for key in self.drains if key[0] == machine.label}
+
     def restored(self, burst):
-        """Instances that are as they were in the backup get no time to settle."""
+        """Instances that are as in the backup get no time to settle. A shared name may have changed hands."""
         for each in self.instances:
             if each.edited >= burst:
                 is_repaired = each.is_stored or (each.program.is_wrapped and each.is_running)
                 each.is_lost |= not is_repaired
                 each.is_returning, each.has_responded, each.edited = True, False, self.burst
-            if each.touched >= burst:
+            if max(each.touched, each.edited) >= burst or self.shares_name(each.program.machine):
                 each.touched = self.burst
         stored = {(each.host, id) for each in self.instances for id in (each.id, None)
                   if each.is_stored and each.is_running}

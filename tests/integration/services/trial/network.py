@@ -90,6 +90,13 @@ class Machine:
         ip(f"route flush dev {self.label}")
         self.is_online = False
 
+    def drop_connections(self):
+        """The router discards the packets of the open connections to members, like a restarted firewall."""
+        with self.entered():
+            sockets = subprocess.check_output("ss -Htn dst 10.0.0.0/16:8500".split(), text=True)
+        ends = {tuple(line.split()[3].split(":")) for line in sockets.splitlines()}
+        ip(*(f"rule add from {address} ipproto tcp sport {port} blackhole" for address, port in ends))
+
     def halt(self):
         """The link goes first, so that no peer sees a connection close."""
         ip(f"link delete {self.label}")

@@ -56,11 +56,12 @@ def possible_events(fleet, number):
         if machine.has_proxy and any(each.is_running and each.is_registered for each in fleet.on(machine)):
             yield "drain", label, ["host"], ["off" if fleet.drains.get((machine.label, None)) else "on"]
     for (label, port), program in fleet.programs.items():
-        where, instance = ([label], [port]), fleet.current(program)[0]
+        where = [label], [port]
         if program.machine.is_online and not (program.is_foreign and program.process):
             yield "redeploy", *where
         if not program.process:
             continue
+        instance = fleet.current(program)[0]
         yield "crash", *where
         if program.kind == "database" and program.role != "primary":
             yield "promote", *where
