@@ -323,7 +323,7 @@ stage_slow() {
 }
 
 stage_registry() {
-    gcc_build all && make_reporting check-registry RUNS=10 SEED=1
+    gcc_build all && make_reporting check-registry RUNS=10 SEED=501
 }
 
 stage_slow-hardware() {
