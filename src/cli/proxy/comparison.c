@@ -177,9 +177,10 @@ static enum proxy_state absence_judge(const struct proxy_comparison *comparison,
         look_for(comparison, store, instance).evidence != EVIDENCE_LISTED) {
         return PROXY_REGISTERED; /* it returns with its instance */
     }
-    /* Maintenance that is missing although no instance was lost has been ended on purpose. */
+    /* Maintenance that is missing although no instance was lost has been ended on purpose. But the host of a new address
+     * never had it, and programs may have registered there already. */
     if (*entry->instance == '\0' && entry->doubt_until_ms != 0 &&
-        (has_lost || entry->kind != PROXY_KIND_MAINTENANCE)) {
+        (has_lost || store->is_by_address || entry->kind != PROXY_KIND_MAINTENANCE)) {
         return PROXY_DUE;
     }
     return it->evidence == EVIDENCE_ABSENT ? PROXY_REMOVED : PROXY_REGISTERED;

@@ -314,7 +314,9 @@ void proxy_reconcile_address(struct proxy_store *store, const char *before, cons
 
 void proxy_reconcile_name_lost(struct proxy_store *store, uint64_t now_ms)
 {
-    store->is_by_address = store->is_round_outdated = true;
+    proxy_reconcile_doubt(store,
+                          now_ms); /* before a restart, it may have gone by another address */
+    store->is_by_address = true;
     store->was_address_undrained = false;
     store->sending = NULL;
     instances_move_to_address(store, now_ms);

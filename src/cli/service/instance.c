@@ -21,6 +21,7 @@ enum {
     RETRY_MS = 200,
     HANDOVER_MS = 2000, /* only a successor that was killed takes this long */
     HANDOVER_POLL_MS = 50,
+    SUCCESSION_MS = 45000, /* for a dead machine's name to expire, and for the run to notice */
     PROBE_ID_SIZE = INSTANCE_NAME_SIZE + 32,
     HEADERS_SIZE_MAX = 64 << 10,
 };
@@ -77,7 +78,7 @@ static const char *args_take(struct instance *instance, const struct args *args,
 bool instance_init(struct instance *instance, const struct cli *cli, const struct args *args,
                    const char *service)
 {
-    *instance = (struct instance){.args = args};
+    *instance = (struct instance){.args = args, .started_ms = rk_boottime_ms()};
     rk_buf_init(&instance->body, REGISTRATION_SIZE_MAX);
     instance->call = call_begin(cli, "GET", "", NULL);
     rk_buf_init(&instance->headers, HEADERS_SIZE_MAX);
@@ -454,23 +455,25 @@ static bool deregister_own(struct instance *instance)
            answer->status == HTTP_STATUS_CONFLICT;
 }
 
-static bool is_drained(struct instance *instance, const char *node)
-{
-    struct call *call = instance_call(instance, "GET", "/v1/agent/checks", NULL);
-
-    url_parameter(&call->url, "node", node);
-    url_parameter(&call->url, "filter", "CheckID==`_node_maintenance`");
-    return call_send(call) && json_object_size(call_json(call)) > 0;
-}
-
-static void maintenance_remember(struct instance *instance)
+/* Finds the instance's maintenance in the checks that the last request has listed. */
+static json_t *maintenance_of(struct instance *instance)
 {
     char id[INSTANCE_NAME_SIZE + 32];
 
     (void)snprintf(id, sizeof(id), "_service_maintenance:%s", instance->id);
-    if (observe(instance).owner == OWNER_SELF && instance->maintenance == NULL) {
-        instance->maintenance = json_incref(json_object_get(call_json(&instance->call), id));
-    }
+    return json_object_get(call_json(&instance->call), id);
+}
+
+/* A young run is the successor of the instance with its ID. An older one has run beside it, on a clone. */
+static bool is_drained(struct instance *instance, const char *node)
+{
+    const bool is_successor = rk_boottime_ms() < instance->started_ms + SUCCESSION_MS;
+    struct call *call = instance_call(instance, "GET", "/v1/agent/checks", NULL);
+
+    url_parameter(&call->url, "node", node);
+    url_parameter(&call->url, "filter", "Type==maintenance");
+    return call_send(call) && (json_object_get(call_json(call), "_node_maintenance") != NULL ||
+                               (is_successor && maintenance_of(instance) != NULL));
 }
 
 /* If the instance cannot be removed from the previous node, it expires there. */
@@ -485,7 +488,9 @@ bool instance_locate(struct instance *instance)
 
     if (node != NULL && strcmp(node, instance->node) != 0) {
         if (instance->may_be_registered) {
-            maintenance_remember(instance);
+            if (instance->maintenance == NULL && observe(instance).owner == OWNER_SELF) {
+                instance->maintenance = json_incref(maintenance_of(instance));
+            }
             (void)deregister_own(instance);
         }
         (void)snprintf(instance->node, sizeof(instance->node), "%s", node);

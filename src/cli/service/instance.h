@@ -23,6 +23,7 @@ struct instance {
     char successor_id[INSTANCE_NAME_SIZE + 32];
     char notes[32]; /* unique to this run */
     uint64_t ttl_ms;
+    uint64_t started_ms;
     const char *failure;    /* if set, TTL updates are critical, with this output */
     uint64_t registered_ms; /* time of the last successful registration */
     /* X-Raftkv-Sequence of TTL updates and reports; 0: none. The caller raises it for each change. */
