@@ -8,9 +8,14 @@ PYTHON=/usr/bin/python3 # Debian's, which has Debian's modules
 $PYTHON -c 'import dns.query' 2>/dev/null || skip "python3-dnspython is not there"
 unshare --net --uts --pid --fork --mount-proc ip link add type veth 2>/dev/null || skip "cannot make namespaces"
 
+play() {
+    TMPDIR=$WORK $PYTHON -B "$HERE/trial/play.py" "$RAFTKVD" "$RK_BUILD/raftkv" "$@" || fail "play.py"
+}
+
 arguments=(--replay "$HERE/trial/quick.events")
 if [ -n "${REGISTRY_RUNS:-}" ]; then
+    play --replay "$HERE"/trial/stories/*.events
     arguments=(--runs "$REGISTRY_RUNS" ${SEED:+--seed "$SEED"} ${EVENTS:+--events "$EVENTS"} ${JOBS:+--jobs "$JOBS"})
 fi
-TMPDIR=$WORK $PYTHON -B "$HERE/trial/play.py" "$RAFTKVD" "$RK_BUILD/raftkv" "${arguments[@]}" || fail "play.py"
+play "${arguments[@]}"
 finish

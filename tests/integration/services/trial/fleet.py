@@ -26,6 +26,7 @@ class Fleet(Model):
         """An instance gets time to settle if the event changes what is expected of it."""
         before = {each: self.expectation(each) for each in self.instances}
         getattr(self, event)(*arguments)
+        self.succeeded()
         self.touch(each for each in before if self.expectation(each) != before[each])
 
     # ---- Commands ----
@@ -194,6 +195,7 @@ class Fleet(Model):
             machine.disk.mkdir()
             self.wiped(machine)
         machine.boot()
+        self.booted[machine] = self.burst
         for program in self.programs_of(machine):
             if program.starts_at_boot:
                 self.redeploy(label, program.port)

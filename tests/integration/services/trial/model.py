@@ -1,5 +1,6 @@
 """What runs, and what lookups must therefore return. Nothing here depends on a response of the cluster."""
 import dataclasses
+import itertools
 
 from network import Machine
 
@@ -63,8 +64,9 @@ class Instance:
 class Model:
     def __init__(self):
         self.machines, self.laptops, self.programs, self.instances = {}, {}, {}, []
-        self.drains = {}  # by (host, ID or None); the value None means that a restore may have changed it
+        self.drains = {}  # by (host, ID or None); the value None means that either state is right
         self.burst, self.backups = 1, {}  # for each burst, the drains at its start
+        self.booted = {}  # the burst of each machine's last boot from a used disk
 
     def current(self, program):
         return [each for each in self.instances if each.program is program][-len(SERVICES[program.kind]):]
@@ -141,6 +143,15 @@ class Model:
             each.is_stored &= each.program.is_foreign
         if self.shares_name(machine):
             self.drains |= {key: None for key in self.drains if key[0] == machine.label}
+
+    def succeeded(self):
+        """Maintenance belongs to the name. A clone whose original goes soon after the clone's boot cannot be
+        told from a replacement, so it may or may not take over the original's drains."""
+        for new, old in itertools.permutations(self.machines.values(), 2):
+            if new.name == old.name and self.booted.get(new, -1) >= self.burst - 1 and not old.is_online:
+                for (host, id), state in list(self.drains.items()):
+                    if host == old.label and state is not False and not self.drains.get((new.label, id)):
+                        self.drains[new.label, id] = None
 
     def restored(self, burst):
         """Instances that are as in the backup get no time to settle. A shared name may have changed hands."""

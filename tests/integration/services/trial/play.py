@@ -98,7 +98,8 @@ def trial(options):
         fleet = Fleet(cluster, options.raftkv)
         judge = Judge(fleet)
         if options.replay:
-            events = filter(None, (line.split("#")[0].split() for line in open(options.replay)))
+            lines = open(options.replay[options.child])
+            events = filter(None, (line.split("#")[0].split() for line in lines))
         else:
             kinds = set(options.only or WEIGHTS).difference(options.without) | {"provision", "deploy"}
             events = random_events(fleet, options.child, options.events, kinds)
@@ -125,7 +126,8 @@ def run(options, seed):
         command = [*ISOLATE, sys.executable, "-B", *sys.argv, "--child", str(seed)]
         status = subprocess.run(command, env=os.environ | {"TRIAL_FOLDER": str(folder)},
                                 stdin=subprocess.DEVNULL, stdout=log, stderr=log).returncode
-    name, events = options.replay or f"seed {seed}", (folder / "events").read_text()
+    name = Path(options.replay[seed]).name if options.replay else f"seed {seed}"
+    events = (folder / "events").read_text()
     if status != 0:
         print(f"{events}FAIL: {name}: {events.splitlines()[-1].lstrip('# ')}\nlogs: {folder}", flush=True)
     else:
@@ -144,7 +146,7 @@ def main():
     parser.add_argument("--jobs", type=int, default=20, help="seeds at a time")
     parser.add_argument("--only", nargs="+", choices=WEIGHTS, help="besides provision and deploy")
     parser.add_argument("--without", nargs="+", choices=WEIGHTS, default=[])
-    parser.add_argument("--replay", type=os.path.abspath, metavar="FILE", help="plays the events in the file")
+    parser.add_argument("--replay", type=os.path.abspath, nargs="+", metavar="FILE", help="events to play")
     parser.add_argument("--verbose", action="store_true", help="also prints the events of seeds that pass")
     parser.add_argument("--child", type=int, help=argparse.SUPPRESS)
     options = parser.parse_args()
@@ -152,7 +154,8 @@ def main():
         os.chdir(os.environ["TRIAL_FOLDER"])
         return trial(options)
     with concurrent.futures.ThreadPoolExecutor(options.jobs) as pool:
-        seeds = range(options.seed, options.seed + options.runs)
+        first, count = (0, len(options.replay)) if options.replay else (options.seed, options.runs)
+        seeds = range(first, first + count)
         results = list(pool.map(run, itertools.repeat(options), seeds))
     print(f"{results.count(True)} passed, {results.count(False)} failed, 0 skipped")
     sys.exit(not all(results))
