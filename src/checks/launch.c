@@ -62,7 +62,9 @@ static struct rk_bytes http_target_of(const struct sm_root *root, const struct r
     char endpoint[PROBE_ENDPOINT_SIZE];
     struct registry_item it;
 
+    /* A check from the catalog API may get its status from another program, which running it would overwrite. */
     if (!rk_bytes_has_prefix(path, REGISTRY_BYTES("/")) ||
+        registry_number(&check->record, REGISTRY_CHECK_SHOWS_DEFINITION) != 0 ||
         !registry_get(&root->registry, REGISTRY_SERVICE, check->node, id, &it)) {
         return path;
     }
