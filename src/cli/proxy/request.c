@@ -416,6 +416,10 @@ struct curl_slist *proxy_request_headers(const struct proxy_request *request)
     }
     if (request->machine != NULL) {
         header_add(&headers, PROXY_NODE_HEADER, request->machine);
+    } else if (request->node != NULL &&
+               strcmp(header_of(http, PROXY_NODE_HEADER), request->node) == 0) {
+        /* The client has given up the name too, so its address must not stand for it (cli/own_host.h). */
+        header_add(&headers, PROXY_NODE_HEADER, request->node);
     }
     if (request->maintenance != NULL) {
         header_add(&headers, PROXY_MAINTENANCE_HEADER, request->maintenance);
