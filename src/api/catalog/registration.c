@@ -451,17 +451,23 @@ static void foreign_address_warn(struct api_call *call, const struct registratio
     const struct rk_bytes address = registry_text(&service, REGISTRY_SERVICE_ADDRESS);
     const bool is_own = registry_host_has_address(&host, address) ||
                         rk_host_equal(address, rk_bytes_of(registration->origin));
+    bool has_own = false;
+    bool has_foreign = false;
     registry_walk_all(&walk, root, REGISTRY_SERVICE, host.node);
     for (uint32_t i = 0; i < INSTANCES_MAX && registry_walk_next(&walk, &other); i++) {
-        if (!rk_bytes_equal(other.id, id) && access_shows_service(call->access, &other) &&
-            is_own != registry_host_has_address(
-                          &host, registry_text(&other.record, REGISTRY_SERVICE_ADDRESS))) {
-            warning_add(
-                call,
-                "this host has instances at its own address and at another, and all leave lookups "
-                "when it stops: register those of another machine with /v1/catalog/register");
-            return;
+        const struct rk_bytes at = registry_text(&other.record, REGISTRY_SERVICE_ADDRESS);
+        if ((is_own || !rk_bytes_equal(other.id, id)) &&
+            access_shows_service(call->access, &other)) {
+            has_own |= registry_host_has_address(&host, at);
+            has_foreign |= !registry_host_has_address(&host, at) && !rk_host_equal(at, host.node);
         }
+    }
+    /* The host's name is probably its own address, although that is too uncertain for the host check. */
+    if (is_own ? has_foreign && !has_own : has_own && !rk_host_equal(address, host.node)) {
+        warning_add(
+            call,
+            "this host has instances at its own address and at another, and all leave lookups "
+            "when it stops: register those of another machine with /v1/catalog/register");
     }
 }
 

@@ -129,7 +129,16 @@ static enum cli_exit host_maintain(struct cli *cli, const struct args *args, boo
     }
     call = service_call(cli, other, "/v1/agent/maintenance", NULL);
     maintenance_describe(&call, args, 2);
-    return call_end(&call, call_require(&call));
+    const bool is_done = call_send(&call);
+    /* Scripts whose token may write only the name must keep working. */
+    if (!is_done && call.response.is_denied) {
+        cli_note(
+            cli,
+            "warning: this machine also has instances on node %s, which the token may not change",
+            other);
+        return call_end(&call, CLI_DONE);
+    }
+    return call_end(&call, is_done ? CLI_DONE : call_refused(&call));
 }
 
 enum cli_exit cmd_service_maintenance(struct cli *cli, const struct args *args)

@@ -334,6 +334,8 @@ START_TEST(host_with_own_and_foreign_instances_gets_a_warning)
     ck_assert_ptr_null(header("X-Raftkv-Warning"));
     add("fourth", 83, fields[1 - _i]);
     ck_assert_ptr_nonnull(strstr(header("X-Raftkv-Warning"), "all leave lookups"));
+    add("fifth", 84, "");
+    ck_assert_ptr_null(header("X-Raftkv-Warning"));
 }
 END_TEST
 
