@@ -53,7 +53,7 @@ def test_rollback_to_a_version_that_no_longer_starts_is_undone(fleet):
         wait("a copy to switch", lambda: len(fleet.starts()) > before)
         fleet.set_policy(ready_timeout="2s")
         fleet.wait_for_rollout(State="failed", Reason="not-ready")
-        check("event=rollout_failed" in fleet.cli("app", "status", APP), "the status does not point to the log")
+        check("event=rollout_failed" in fleet.cli("app", "status", APP), "no pointer to the log")
         fleet.wait_until_all_run(fleet.stable)
     same([release for _, release in fleet.starts()[before:]], [old, fleet.stable], "the restarts")
 

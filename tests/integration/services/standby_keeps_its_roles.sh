@@ -10,7 +10,7 @@ export RK_LOOPBACK_ONLY=1
 # role_register NODE ID ROLE: prints the warnings.
 role_register() {
     "$RK_BUILD/raftkv" service register db --id "$2" --tag "$3" --port "$OPEN" --node box --addr "$(url "$1")" \
-        --check "$TARGET/$3" --interval 1s 2>&1 >/dev/null || fail "cannot register $2"
+        --check "$TARGET/$3" --interval 1s 2>&1 || fail "cannot register $2"
 }
 
 listed_is() { # QUERY IDS

@@ -137,6 +137,7 @@ class Fleet(Model):
         program = self.programs[label, port]
         for each in self.current(program):
             may_fail = each.is_lost or each.is_returning or not each.is_registered
+            may_fail |= len(each.addresses) > 1 and self.shares_name(program.machine)  # still on the old host
             if program.is_wrapped:
                 program.process.terminate()
                 program.process.wait(30 * DEADLINE_FACTOR)

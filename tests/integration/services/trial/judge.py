@@ -65,6 +65,7 @@ class Judge:
                     yield 1, [each], f"{each} runs, but is not offered by {view} at {node.name}"
             allowed = {key[part] for each, is_offered in expected.items() if is_offered is not False
                        for key in keys(each)[-1 if is_offered else 0:]}
+            allowed |= {key[part] for each in expected for key in keys(each) if key[2] in each.unwatched}
             for extra in found[view] - allowed:
                 matches = [each for each in expected if extra in (key[part] for key in keys(each))]
                 name = matches[-1] if matches else "an unknown instance"

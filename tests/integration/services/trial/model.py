@@ -26,6 +26,10 @@ class Program:
         return self.way.startswith("run")
 
     @property
+    def has_check(self):
+        return self.is_wrapped or self.check != "none"
+
+    @property
     def is_foreign(self):
         return self.owner is not self.machine
 
@@ -54,6 +58,7 @@ class Instance:
     is_lost: bool = False  # by a restore or a new address, and nothing can register it again
     is_returning: bool = False  # a restore has changed it, and its machine has yet to repair that
     has_responded: bool = False  # its host has been up for long enough to arm the host check
+    unwatched: tuple = ()  # former addresses whose hosts no check had reached when its machine left them
 
     def __str__(self):
         program = self.program
@@ -132,6 +137,8 @@ class Model:
     def moved(self, machine):
         for each in self.on(machine):
             follows = (each.is_stored or each.program.is_wrapped) and not each.program.names_address
+            if self.shares_name(machine) and not each.has_responded and not each.program.has_check:
+                each.unwatched += (each.addresses[-1],)
             each.addresses.append(machine.address)
             each.is_lost |= each.is_registered and not follows
             each.has_responded, each.touched, each.edited = False, self.burst, self.burst
@@ -155,6 +162,9 @@ class Model:
 
     def restored(self, burst):
         """Instances that are as in the backup get no time to settle. A shared name may have changed hands."""
+        # A proxy forgets an instance's drain with the instance, and needs a comparison to learn it again.
+        stored = {(each.host, id) for each in self.instances for id in (each.id, None)
+                  if each.is_stored and each.is_running and (id is None or each.edited < self.burst)}
         for each in self.instances:
             if each.edited >= burst:
                 is_repaired = each.is_stored or (each.program.is_wrapped and each.is_running)
@@ -162,8 +172,6 @@ class Model:
                 each.is_returning, each.has_responded, each.edited = True, False, self.burst
             if max(each.touched, each.edited) >= burst or self.shares_name(each.program.machine):
                 each.touched = self.burst
-        stored = {(each.host, id) for each in self.instances for id in (each.id, None)
-                  if each.is_stored and each.is_running}
         for key, is_drained in self.drains.items():
             if is_drained != self.backups[burst].get(key, False) and not (is_drained and key in stored):
                 self.drains[key] = None
