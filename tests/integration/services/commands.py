@@ -26,9 +26,9 @@ CLONE_NEWNET = 0x40000000
 
 
 class World(contextlib.ExitStack):
-    def __init__(self) -> None:
+    def __init__(self, *flags: str) -> None:
         super().__init__()
-        self.cluster = self.enter_context(Cluster(RAFTKVD, 1, ["--busy-poll=off"]))
+        self.cluster = self.enter_context(Cluster(RAFTKVD, 1, ["--busy-poll=off", *flags]))
         self.node, self.folder = self.cluster.nodes[0], Path(self.cluster.directory)
         (self.folder / "client.env").write_text(f"RAFTKV_ADDR={self.node.client}\nRAFTKV_CA=/dev/null\n")
         self.proxy_port_set(free_port())
@@ -96,6 +96,20 @@ def test_a_clone_finds_its_own_instances_with_and_without_the_name() -> None:
         world.run(f"service deregister --file {file}")
         same(world.hosts("web", ""), ["image"])
         same(world.node.json(f"/v1/catalog/node/{ADDRESS}"), None)
+
+
+def test_a_token_for_the_name_alone_drains_that_host() -> None:
+    with World("--acl=on", "--acl-default-policy=allow") as world:
+        world.run("service register web")
+        world.put(f"agent/service/register?node={ADDRESS}", {"Name": "web"})
+        root = json.loads(world.put("acl/bootstrap?insecure-peers"))["SecretID"]
+        rules = 'node "image" { policy = "write" } node_prefix "" { policy = "read" }'
+        world.node.request("PUT", "/v1/acl/policy", {"Name": "p", "Rules": rules}, token=root)
+        token = world.node.request("PUT", "/v1/acl/token", {"Policies": [{"Name": "p"}]}, token=root)
+        world.environment["RAFTKV_TOKEN"] = json.loads(token.body)["SecretID"]
+        done = subprocess.run([RAFTKV, "service", "maintenance", "--host", "on"], env=world.environment,
+                              capture_output=True, text=True, timeout=60)
+        same((done.returncode, f"instances on node {ADDRESS}" in done.stderr), (0, True), done.stderr)
 
 
 def test_the_local_proxy_decides_and_gets_no_token() -> None:

@@ -122,7 +122,7 @@ class Fleet(Model):
             self.current(program)[0].is_running = True
             return
         if program.process:
-            self.stop(label, port)
+            self.play("stop", label, port)
         self.start(program)
 
     def crash(self, label, port):
