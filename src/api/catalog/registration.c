@@ -454,7 +454,7 @@ static void foreign_address_warn(struct api_call *call, const struct registratio
     bool has_own = false;
     bool has_foreign = false;
     registry_walk_all(&walk, root, REGISTRY_SERVICE, host.node);
-    for (uint32_t i = 0; i < INSTANCES_MAX && registry_walk_next(&walk, &other); i++) {
+    for (uint32_t i = 0; i < INSTANCES_MAX && !has_own && registry_walk_next(&walk, &other); i++) {
         const struct rk_bytes at = registry_text(&other.record, REGISTRY_SERVICE_ADDRESS);
         if ((is_own || !rk_bytes_equal(other.id, id)) &&
             access_shows_service(call->access, &other)) {
