@@ -25,6 +25,10 @@
  * host for a day. */
 enum { REGISTRY_HOST_EVIDENCE_MS_MAX = 60 * 1000 };
 
+#define REGISTRY_MIXED_HOST_WARNING                                                             \
+    "this host has instances at its own address and at another, and all leave lookups when it " \
+    "stops: register those of another machine with /v1/catalog/register"
+
 /* Converts a string literal to rk_bytes. */
 #define REGISTRY_BYTES(text) \
     ((struct rk_bytes){.data = (const uint8_t *)(text), .size = sizeof(text) - 1})

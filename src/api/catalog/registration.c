@@ -464,10 +464,7 @@ static void foreign_address_warn(struct api_call *call, const struct registratio
     }
     /* The host's name is probably its own address, although that is too uncertain for the host check. */
     if (is_own ? has_foreign && !has_own : has_own && !rk_host_equal(address, host.node)) {
-        warning_add(
-            call,
-            "this host has instances at its own address and at another, and all leave lookups "
-            "when it stops: register those of another machine with /v1/catalog/register");
+        warning_add(call, REGISTRY_MIXED_HOST_WARNING);
     }
 }
 

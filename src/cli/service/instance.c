@@ -12,6 +12,8 @@
 #include "cli/reply.h"
 #include "cli/service/health_check.h"
 #include "cli/service/registration.h"
+#include "cli/warning.h"
+#include "registry/check.h"
 
 enum {
     ANSWERS_IN_TTL = 5, /* request timeouts per TTL, to leave time for failover */
@@ -79,6 +81,7 @@ bool instance_init(struct instance *instance, const struct cli *cli, const struc
                    const char *service)
 {
     *instance = (struct instance){.args = args, .started_ms = rk_boottime_ms()};
+    warning_suppress(REGISTRY_MIXED_HOST_WARNING); /* the program runs here, whatever its address */
     rk_buf_init(&instance->body, REGISTRATION_SIZE_MAX);
     instance->call = call_begin(cli, "GET", "", NULL);
     rk_buf_init(&instance->headers, HEADERS_SIZE_MAX);
