@@ -72,9 +72,11 @@ static bool read_send(struct call *call)
 }
 
 /* Without a word from the proxy, a check from this machine's address is taken for its own: the machine has rebooted, or
- * the command runs in a container. A name from the environment may be meant for another address, so it stays too. */
+ * the command runs in a container. A name from the environment may be meant for another address, so it stays too,
+ * unless this process has already seen it given up: a proxy that has lost its members does not answer. */
 static bool name_check(struct call *call, const char *name, bool *ret_is_taken)
 {
+    static bool was_taken;
     const char *given = getenv("RAFTKV_PROXY_NODE");
     char source[TEXT_SIZE];
 
@@ -88,10 +90,11 @@ static bool name_check(struct call *call, const char *name, bool *ret_is_taken)
     *ret_is_taken = false;
     if (call->response.source[0] != '\0' && !boot_is_in(boot_read(), notes)) {
         (void)snprintf(source, sizeof(source), " via %s, ", call->response.source);
-        *ret_is_taken =
-            (given == NULL || *given == '\0') && *notes != '\0' && strstr(notes, source) == NULL;
+        *ret_is_taken = (given == NULL || *given == '\0' || was_taken) && *notes != '\0' &&
+                        strstr(notes, source) == NULL;
         proxy_ask(name, call->request.timeout_ms, ret_is_taken);
     }
+    was_taken = *ret_is_taken;
     return true;
 }
 

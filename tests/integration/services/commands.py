@@ -133,6 +133,30 @@ def test_the_local_proxy_decides_and_gets_no_token() -> None:
         same(tokens, [None])
 
 
+def test_a_run_keeps_to_its_address_while_the_local_proxy_is_silent() -> None:
+    requests, silence = [], threading.Event()
+
+    class Yielded(http.server.BaseHTTPRequestHandler):
+        def do_GET(self) -> None:
+            requests.append(self.path)
+            if not silence.is_set():
+                self.wfile.write(b"HTTP/1.0 200 OK\r\nX-Raftkv-Name-Taken: image\r\n\r\n")
+
+    with World() as world, http.server.HTTPServer((ADDRESS, 0), Yielded) as proxy:
+        threading.Thread(target=proxy.serve_forever, daemon=True).start()
+        world.callback(proxy.shutdown)
+        world.original_start()
+        world.proxy_port_set(proxy.server_port)
+        world.environment["RAFTKV_PROXY_NODE"] = "image"
+        world.start(RAFTKV, *"service run web --port 0 --ttl 3s -- tail -f /dev/null".split())
+        wait_for_value("the instance", lambda: world.hosts("web"), [ADDRESS])
+        silence.set()
+        world.put("agent/maintenance?node=image&enable=true")
+        count = len(requests)
+        wait_for("two more questions", lambda: len(requests) >= count + 2)
+        same(world.hosts("web", ""), [ADDRESS])
+
+
 def test_a_name_from_the_environment_stays_unless_the_local_proxy_has_given_it_up() -> None:
     with World() as world:
         world.original_start()
