@@ -1,6 +1,8 @@
 /* raftkv cluster init. Each step finds out from the files whether it is done, so the command can be repeated. */
 #include <string.h>
 
+#include "base/limits.h"
+#include "base/min.h"
 #include "cli/loopback_hosts.h"
 #include "cli/setup/backups.h"
 #include "cli/setup/first_data.h"
@@ -233,7 +235,8 @@ static bool node_wait(struct init *init, bool is_bootstrapping)
             /* Existing data keeps its level until a command needs a higher one. */
             const bool has_level =
                 init->keeps_data || reply_take_number(status, "feature_level") >=
-                                        reply_take_number(status, "feature_level_max");
+                                        rk_min_u64(reply_take_number(status, "feature_level_max"),
+                                                   RK_FEATURE_LEVEL_NEW);
             struct call call = call_begin(site->cli, "GET", "/v1/acl/token/self", NULL);
             is_ready = has_level && requests_send(&call, NULL);
             call_done(&call);

@@ -11,9 +11,15 @@
 # shellcheck source-path=SCRIPTDIR source=rolling.sh
 . "$HERE/rolling.sh"
 
-# Configuring the key history raises the level to the highest that all members support.
+# Configuring the key history raises the level up to 12, and a registration beside a standby to 13. The caller retries,
+# because a member may replace the standby's output before the second registration.
 level_is_highest() {
+    local node='"Node": "roles", "Address": "192.0.2.1"'
     as "$ROOT" 200 PUT 1 history/config -d '{"Enabled": true}'
+    as "$ROOT" 200 PUT 1 catalog/register -d "{$node"', "Service": {"Service": "primary", "Port": 1}, "Check": {"Name": "c",
+        "ServiceID": "primary", "Output": "HTTP GET /: 503", "Definition": {"HTTP": "http://192.0.2.1/"}}}'
+    as "$ROOT" 200 PUT 1 catalog/register -d "{$node"', "Service": {"Service": "replica", "Port": 1}}'
+    as "$ROOT" 200 PUT 1 catalog/deregister -d "{$node}"
     as "$ROOT" 200 GET 1 status/node
     jq -e '.feature_level == .feature_level_max' <<<"$BODY" >/dev/null
 }

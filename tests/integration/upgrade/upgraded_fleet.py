@@ -67,6 +67,9 @@ def make_leader(fleet, node):
     wait(f"{node.name} to lead", leads)
 
 
+APPS_LEVEL_MAX = 12  # level 13 changes nothing for apps, and only a registration raises it
+
+
 def feature_level(fleet):
     return fleet.get("/v1/status/node")["feature_level"]
 
@@ -75,7 +78,7 @@ def raise_to_highest_level(fleet):
     """Retries, because the leader may not know the level of a member that has just restarted."""
     def is_raised():
         fleet.put("/v1/history/config", {"Enabled": True})
-        return feature_level(fleet) == fleet.get("/v1/status/node")["feature_level_max"]
+        return feature_level(fleet) == APPS_LEVEL_MAX
     wait("the highest feature level", is_raised)
 
 

@@ -23,9 +23,9 @@ def upgrade(shop: Shop) -> None:
     shop.node.program = os.environ["NEW_RAFTKVD"]
     shop.start_node()
     shop.define(Policy=PAUSED | {"ReadyTimeout": "11m"})  # raises feature level 9 to 10
-    shop.api("PUT", "history/config", {"Enabled": True})  # raises it to the highest
+    shop.api("PUT", "history/config", {"Enabled": True})  # raises it to the highest that concerns apps
     status = shop.api("GET", "status/node")
-    same(status["feature_level"], status["feature_level_max"], "the feature level")
+    same(status["feature_level"], 12, "the feature level")
 
 
 def test_canary_sends_heartbeats_after_the_upgrade_without_a_restart(shop: Shop) -> None:
