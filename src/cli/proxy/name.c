@@ -50,6 +50,23 @@ bool proxy_name_gain(struct proxy_name *name, uint64_t now_ms)
     return is_successor;
 }
 
+/* A holder at the stored address is the original, or else this machine before it moved, whose check will expire. */
+enum proxy_name_owner proxy_name_owner(const struct proxy_name *name, const char *notes,
+                                       const struct proxy_addresses *addresses, uint64_t now_ms)
+{
+    char via[PROXY_NOTES_SIZE];
+
+    (void)snprintf(via, sizeof(via), " via %s, ", addresses->stored);
+    if (*notes == '\0' || *addresses->stored == '\0') {
+        return PROXY_OWNER_UNKNOWN;
+    }
+    if (strstr(notes, via) == NULL || strcmp(addresses->stored, addresses->current) == 0) {
+        return PROXY_OWNER_SELF;
+    }
+    return now_ms > name->taken_ms + (2 * (uint64_t)SUCCESSION_MS) ? PROXY_OWNER_ORIGINAL
+                                                                   : PROXY_OWNER_UNKNOWN;
+}
+
 bool proxy_name_is_elsewhere(const struct proxy_addresses *addresses)
 {
     return *addresses->host != '\0' && strcmp(addresses->host, addresses->current) != 0 &&

@@ -44,6 +44,12 @@ struct proxy_addresses {
     bool (*is_local)(const char *address);
 };
 
+/* Whose the stored registrations are. The disk of a clone has those of its original. */
+enum proxy_name_owner { PROXY_OWNER_UNKNOWN, PROXY_OWNER_SELF, PROXY_OWNER_ORIGINAL };
+
+/* Call after PROXY_NAME_YIELD, with the same notes. */
+enum proxy_name_owner proxy_name_owner(const struct proxy_name *name, const char *notes,
+                                       const struct proxy_addresses *addresses, uint64_t now_ms);
 /* Whether the catalog has the name at another machine's address. */
 bool proxy_name_is_elsewhere(const struct proxy_addresses *addresses);
 /* Returns the address that the instances have, or NULL if they can keep it although it is not the current one. */

@@ -41,9 +41,12 @@ static void step_send(struct proxy_presence *presence, enum proxy_name_step step
     proxy_errand_start(presence->proxy, &presence->errand, &plan);
 }
 
-static void name_yield(struct proxy_presence *presence, const char *notes)
+static void name_yield(struct proxy_presence *presence, const char *notes,
+                       const struct proxy_addresses *addresses, uint64_t now_ms)
 {
     struct proxy *proxy = presence->proxy;
+    const enum proxy_name_owner owner =
+        proxy_name_owner(&proxy->identity, notes, addresses, now_ms);
 
     if (!proxy->store.is_by_address) {
         cli_note(proxy->cli,
@@ -51,6 +54,9 @@ static void name_yield(struct proxy_presence *presence, const char *notes)
                  "them another name. The other is at %.*s",
                  proxy->name, (int)strspn(notes, "0123456789abcdef.: via"), notes);
         proxy_reconcile_name_lost(&proxy->store, rk_wall_ms());
+    }
+    if (owner != PROXY_OWNER_UNKNOWN) {
+        proxy_reconcile_drain_settle(&proxy->store, owner == PROXY_OWNER_SELF);
     }
     presence->has_verdict = true;
     presence->has_claimed = false;
@@ -106,7 +112,7 @@ static void check_judge(struct proxy_presence *presence, const struct proxy_answ
         proxy_name_judge(&proxy->identity, notes, place, presence->epoch != store->epoch, now_ms);
     store->holds_name = step == PROXY_NAME_RENEW || step == PROXY_NAME_REWRITE;
     if (step == PROXY_NAME_YIELD) {
-        name_yield(presence, notes);
+        name_yield(presence, notes, &addresses, now_ms);
     } else if (step == PROXY_NAME_CLAIM &&
                (now_ms < presence->claim_due_ms || presence->has_claimed)) {
         name_use(presence, &addresses, now_ms);

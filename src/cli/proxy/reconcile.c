@@ -68,12 +68,8 @@ static void checks_make_due(struct proxy_store *store, const struct proxy_entry 
     }
 }
 
-/* The token may lack the rights to drain the host of the address, so a drained machine sends nothing there. */
-static void instances_move_to_address(struct proxy_store *store, uint64_t now_ms)
+static void instances_move_to_address(struct proxy_store *store)
 {
-    if (proxy_entry_is_live(proxy_store_maintenance_of(store, ""), now_ms)) {
-        return;
-    }
     for (uint32_t i = 0; i < store->count; i++) {
         struct proxy_entry *entry = store->at[i];
         if (entry->kind == PROXY_KIND_INSTANCE && entry->host != PROXY_AT_ADDRESS &&
@@ -319,7 +315,23 @@ void proxy_reconcile_name_lost(struct proxy_store *store, uint64_t now_ms)
     store->is_by_address = true;
     store->was_address_undrained = false;
     store->sending = NULL;
-    instances_move_to_address(store, now_ms);
+    instances_move_to_address(store);
+}
+
+void proxy_reconcile_drain_settle(struct proxy_store *store, bool is_own)
+{
+    struct proxy_entry *drain = proxy_store_maintenance_of(store, "");
+
+    if (drain == NULL || drain->host != PROXY_AT_NAME || proxy_entry_is_removal(drain)) {
+        return;
+    }
+    if (is_own) {
+        drain->host = PROXY_AT_ADDRESS;
+        state_put(store, drain, PROXY_DUE);
+    } else {
+        proxy_store_drop(store, drain);
+    }
+    store->is_changed = true;
 }
 
 static void maintenance_end(struct proxy_store *store, const char *instance, uint64_t now_ms)
@@ -381,6 +393,15 @@ enum rank {
     RANK_NONE
 };
 
+/* The token may lack the rights to drain the host of the address. No instance is sent there until that has succeeded. */
+static bool waits_for_drain(const struct proxy_store *store, uint64_t now_ms)
+{
+    const struct proxy_entry *drain = proxy_store_maintenance_of(store, "");
+
+    return store->is_by_address && proxy_entry_is_live(drain, now_ms) &&
+           (drain->host != PROXY_AT_ADDRESS || drain->state == PROXY_DUE);
+}
+
 static enum rank rank_of(const struct proxy_store *store, const struct proxy_entry *entry,
                          uint64_t now_ms)
 {
@@ -401,7 +422,7 @@ static enum rank rank_of(const struct proxy_store *store, const struct proxy_ent
         return RANK_NONE;
     }
     if (entry->kind == PROXY_KIND_INSTANCE) {
-        return RANK_INSTANCE;
+        return waits_for_drain(store, now_ms) ? RANK_NONE : RANK_INSTANCE;
     }
     return entry->kind == PROXY_KIND_MAINTENANCE && *entry->instance == '\0'
                ? RANK_MACHINE_MAINTENANCE
@@ -415,8 +436,8 @@ const struct proxy_entry *proxy_reconcile_next(struct proxy_store *store, uint64
     enum rank best = RANK_NONE;
 
     store->sending = NULL;
-    if (store->is_by_address) { /* the machine's maintenance may have ended or run out */
-        instances_move_to_address(store, now_ms);
+    if (store->is_by_address) { /* a write may have been under way when the name was lost */
+        instances_move_to_address(store);
     }
     for (uint32_t i = 0; i < store->count; i++) {
         struct proxy_entry *entry = store->at[i];
@@ -463,9 +484,12 @@ static bool may_retry(const struct proxy_entry *entry, enum proxy_action action,
     if (status != HTTP_STATUS_FORBIDDEN) {
         return status != HTTP_STATUS_OK && status != HTTP_STATUS_NOT_FOUND;
     }
-    return action == PROXY_DEREGISTER
-               ? entry->refusal != HTTP_STATUS_FORBIDDEN
-               : action != PROXY_DEREGISTER_COPY && entry->kind == PROXY_KIND_INSTANCE;
+    if (action == PROXY_DEREGISTER || action == PROXY_DEREGISTER_COPY) {
+        return action == PROXY_DEREGISTER && entry->refusal != HTTP_STATUS_FORBIDDEN;
+    }
+    return entry->kind == PROXY_KIND_INSTANCE ||
+           (entry->kind == PROXY_KIND_MAINTENANCE && *entry->instance == '\0' &&
+            entry->host == PROXY_AT_ADDRESS);
 }
 
 void proxy_reconcile_sent(struct proxy_store *store, uint32_t status, bool is_token_unknown,

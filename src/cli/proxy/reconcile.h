@@ -38,6 +38,8 @@ void proxy_reconcile_follow(struct proxy_store *store, const char *cluster,
 /* Makes the entries due if the machine's address has changed. `before` is "" if it is unknown. */
 void proxy_reconcile_address(struct proxy_store *store, const char *before, const char *address);
 void proxy_reconcile_name_lost(struct proxy_store *store, uint64_t now_ms);
+/* Call while the machine goes by its address. A drain from under the name follows it there, unless it is another machine's. */
+void proxy_reconcile_drain_settle(struct proxy_store *store, bool is_own);
 /* A successor inherits the maintenance of its name. A machine that has run beside the last holder does not. */
 void proxy_reconcile_name_gained(struct proxy_store *store, bool is_successor, uint64_t now_ms);
 

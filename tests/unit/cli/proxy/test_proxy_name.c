@@ -88,6 +88,32 @@ START_TEST(successor_is_who_never_saw_the_other_renew)
 }
 END_TEST
 
+START_TEST(stored_drain_is_the_originals_only_if_it_lives_on_at_the_stored_address)
+{
+    static const struct {
+        const char *notes, *stored, *current;
+        uint64_t now_ms;
+        enum proxy_name_owner owner;
+    } cases[] = {
+        {"a via 10.0.0.1, b", "10.0.0.1", "10.0.0.2", 50000, PROXY_OWNER_UNKNOWN},
+        {"a via 10.0.0.1, b", "10.0.0.1", "10.0.0.2", 70000, PROXY_OWNER_ORIGINAL},
+        {"a via 10.0.0.11, b", "10.0.0.1", "10.0.0.2", 70000, PROXY_OWNER_SELF},
+        {"a via 10.0.0.2, b", "10.0.0.1", "10.0.0.1", 1000, PROXY_OWNER_SELF},
+        {"a via 10.0.0.1, b", "10.0.0.1", "10.0.0.1", 70000, PROXY_OWNER_SELF}, /* behind NAT */
+        {"a via 10.0.0.1, b", "", "10.0.0.2", 70000, PROXY_OWNER_UNKNOWN},
+        {"", "10.0.0.1", "10.0.0.2", 70000, PROXY_OWNER_UNKNOWN},
+    };
+    const struct proxy_name name = {.taken_ms = 1000};
+
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        const struct proxy_addresses addresses = {.stored = cases[i].stored,
+                                                  .current = cases[i].current};
+        ck_assert_int_eq(proxy_name_owner(&name, cases[i].notes, &addresses, cases[i].now_ms),
+                         cases[i].owner);
+    }
+}
+END_TEST
+
 START_TEST(restore_does_not_give_the_name_to_a_clone)
 {
     struct proxy_name name = name_new();
@@ -135,5 +161,6 @@ TEST_SUITE(proxy_name)
     tcase_add_test(tcase, running_proxy_never_removes_the_check_of_a_lookalike);
     tcase_add_test(tcase, only_one_copy_of_a_running_machine_keeps_the_name);
     tcase_add_test(tcase, restore_does_not_give_the_name_to_a_clone);
+    tcase_add_test(tcase, stored_drain_is_the_originals_only_if_it_lives_on_at_the_stored_address);
     tcase_add_test(tcase, successor_is_who_never_saw_the_other_renew);
 }

@@ -466,15 +466,24 @@ START_TEST(deregistration_during_a_move_removes_the_copy_too)
 }
 END_TEST
 
-START_TEST(drained_machine_registers_nothing_under_its_address)
+START_TEST(drained_machine_registers_nothing_under_its_address_before_its_drain)
 {
     client_register(0);
     client_drain("", true, "");
     proxy_reconcile_name_lost(&w.store, w.now_ms);
     memset(w.catalog, 0, sizeof(w.catalog));
+    w.is_machine_drained = false;
     ck_assert_str_eq(rounds(3), "");
-    client_drain("", false, "");
-    ck_assert_str_eq(rounds(1), "+0 ");
+    if (_i == 0) {
+        client_drain("", false, "");
+    } else {
+        proxy_reconcile_drain_settle(&w.store, _i == 2); /* 1 is a clone of a drained machine */
+    }
+    w.refusal = 403;
+    ck_assert(_i != 2 || strstr(rounds(3), "+0") == NULL);
+    w.refusal = 0;
+    ck_assert_str_eq(rounds(3), _i == 2 ? "+m +0 " : "+0 ");
+    ck_assert(w.is_machine_drained == (_i == 2));
 }
 END_TEST
 
@@ -658,7 +667,8 @@ TEST_SUITE(proxy_repair)
     tcase_add_loop_test(
         tcase, registrations_follow_the_name_and_only_a_successor_inherits_its_maintenance, 0, 2);
     tcase_add_test(tcase, deregistration_during_a_move_removes_the_copy_too);
-    tcase_add_test(tcase, drained_machine_registers_nothing_under_its_address);
+    tcase_add_loop_test(tcase, drained_machine_registers_nothing_under_its_address_before_its_drain,
+                        0, 3);
     tcase_add_test(tcase, machine_without_its_name_registers_when_its_drain_runs_out);
     tcase_add_loop_test(
         tcase, drain_moves_to_the_name_unless_an_earlier_machine_left_it_at_the_address, 0, 2);
