@@ -45,12 +45,12 @@ static bool doubt_parse(struct rk_bytes name, struct doubt *ret)
 }
 
 /* Returns the index at which the member recorded its doubt about the job's check, or 0. */
-static raft_index doubt_index(const struct runner *runner, const struct job *job, uint64_t member)
+static raft_index doubt_index(const struct runner *runner, uint64_t check, uint64_t member)
 {
     char text[DOUBT_NAME_SIZE + 1];
 
     return registry_doubt_index(&runner->root->registry,
-                                doubt_name((struct doubt){job->hash, member}, text));
+                                doubt_name((struct doubt){check, member}, text));
 }
 
 static void item_put(struct rk_buf *items, enum registry_verb verb, struct rk_bytes name)
@@ -70,17 +70,15 @@ bool confirm_is_idle(const struct runner *runner, const struct job *job)
 
 bool confirm_is_doubted(const struct runner *runner, uint64_t check)
 {
-    const struct doubt doubt = {check, roster_pair(&runner->share.roster, check).owner};
-    char text[DOUBT_NAME_SIZE + 1];
-
-    return registry_doubt_index(&runner->root->registry, doubt_name(doubt, text)) != 0;
+    return doubt_index(runner, check, roster_pair(&runner->share.roster, check).owner) != 0;
 }
 
 static bool is_acknowledged(const struct runner *runner, const struct job *job)
 {
     const struct roster_pair pair = roster_pair(&runner->share.roster, job->hash);
 
-    return doubt_index(runner, job, pair.confirmer) > doubt_index(runner, job, pair.owner);
+    return doubt_index(runner, job->hash, pair.confirmer) >
+           doubt_index(runner, job->hash, pair.owner);
 }
 
 /* The wait starts again when the confirmer may have changed, and after this member was paused or cut off. */
@@ -119,7 +117,7 @@ void confirm_await(struct runner *runner, struct job *job)
 
 void confirm_request(struct runner *runner, struct job *job)
 {
-    if (doubt_index(runner, job, runner->share.roster.self) != 0) {
+    if (doubt_index(runner, job->hash, runner->share.roster.self) != 0) {
         confirm_await(runner, job);
     } else {
         job->unreached_since_ms = runner->now_ms;
@@ -133,7 +131,7 @@ uint32_t confirm_put(const struct runner *runner, const struct job *job, struct 
     const bool doubts = job->is_unreached && roster->count > 1;
     char text[DOUBT_NAME_SIZE + 1];
 
-    if (job->duty != ROSTER_OWNS || doubts == (doubt_index(runner, job, roster->self) != 0)) {
+    if (job->duty != ROSTER_OWNS || doubts == (doubt_index(runner, job->hash, roster->self) != 0)) {
         return 0;
     }
     item_put(items, doubts ? REGISTRY_REPORT_DOUBT : REGISTRY_REPORT_TRUST,

@@ -24,13 +24,11 @@ static bool connects_to_host(const struct registry_root *root, const struct regi
     struct registry_target target;
     struct registry_item instance;
 
-    if (!registry_target_read(&check->record, &target)) {
-        return false;
+    if (!registry_get(root, REGISTRY_SERVICE, check->node, id, &instance)) {
+        instance.record = (struct registry_record){.kind = REGISTRY_SERVICE};
     }
-    if (target.host.size == 0 && registry_get(root, REGISTRY_SERVICE, check->node, id, &instance)) {
-        target.host = registry_text(&instance.record, REGISTRY_SERVICE_ADDRESS);
-    }
-    return registry_host_has_address(host, target.host);
+    return registry_target_read(&check->record, &instance.record, &target) &&
+           registry_host_has_address(host, target.host);
 }
 
 static bool is_answered(const struct runner *runner, const struct registry_item *check,

@@ -1,5 +1,7 @@
 #include "registry/check.h"
 
+#include <stdlib.h>
+
 #include "registry/internal.h"
 
 static bool has(const struct registry_record *check, uint8_t tag)
@@ -95,17 +97,17 @@ static void count_add(struct registry *registry, struct rk_bytes key, int by)
     }
 }
 
-static void tally_add(struct registry *registry, uint8_t order, const struct registry_item *check,
-                      int by)
+/* Returns the key under which the check's instance or node is counted. */
+static struct rk_bytes owner_key(struct registry_key *key, uint8_t order,
+                                 const struct registry_item *check)
 {
     const struct rk_bytes service = registry_text(&check->record, REGISTRY_CHECK_SERVICE_ID);
-    struct registry_key key;
 
-    tally_key(&key, order, service.size > 0 ? REGISTRY_SERVICE : REGISTRY_NODE);
-    registry_key_add(&key, check->node);
-    registry_key_part(&key);
-    registry_key_add(&key, service);
-    count_add(registry, registry_key_bytes(&key), by);
+    tally_key(key, order, service.size > 0 ? REGISTRY_SERVICE : REGISTRY_NODE);
+    registry_key_add(key, check->node);
+    registry_key_part(key);
+    registry_key_add(key, service);
+    return registry_key_bytes(key);
 }
 
 bool registry_check_is_vital(const struct registry_item *check)
@@ -114,31 +116,31 @@ bool registry_check_is_vital(const struct registry_item *check)
                                                           : registry_check_is_of_host(check);
 }
 
-static void failing_add(struct registry *registry, const struct registry_item *check, int by)
+static struct rk_bytes failing_key(struct registry_key *key, const struct registry_item *check)
 {
-    struct registry_key key;
-
-    registry_order_key_of_failing(&key, registry_check_status(check));
-    registry_key_add(&key, check->node);
-    registry_key_part(&key);
-    registry_key_add(&key, check->id);
-    count_add(registry, registry_key_bytes(&key), by);
+    registry_order_key_of_failing(key, registry_check_status(check));
+    registry_key_add(key, check->node);
+    registry_key_part(key);
+    registry_key_add(key, check->id);
+    return registry_key_bytes(key);
 }
 
 void registry_tally_add(struct registry *registry, const struct registry_item *item, int by)
 {
+    struct registry_key key;
+
     if (item->record.kind != REGISTRY_CHECK) {
         return;
     }
     if (registry_check_status(item) != REGISTRY_PASSING) {
-        failing_add(registry, item, by);
+        count_add(registry, failing_key(&key, item), by);
     }
     if (!registry_check_is_vital(item)) {
         return;
     }
-    tally_add(registry, REGISTRY_ORDER_CHECKED, item, by);
+    count_add(registry, owner_key(&key, REGISTRY_ORDER_CHECKED, item), by);
     if (registry_check_status(item) == REGISTRY_CRITICAL) {
-        tally_add(registry, REGISTRY_ORDER_CRITICAL, item, by);
+        count_add(registry, owner_key(&key, REGISTRY_ORDER_CRITICAL, item), by);
     }
 }
 
@@ -154,4 +156,21 @@ struct registry_tally registry_tally(const struct registry_root *root, enum regi
 {
     return (struct registry_tally){.checked = tally_of(root, REGISTRY_ORDER_CHECKED, of),
                                    .critical = tally_of(root, REGISTRY_ORDER_CRITICAL, of)};
+}
+
+uint64_t registry_failing_since_ms(const struct registry_root *root,
+                                   const struct registry_item *check, uint64_t epoch_ms)
+{
+    enum { STEP_MS = 5000 };
+    struct registry_key key;
+    struct omap_entry entry = {.create_index = 0};
+    const struct omap_item *item =
+        omap_find(root->orders, has(&check->record, REGISTRY_CHECK_SERVICE_ID)
+                                    ? owner_key(&key, REGISTRY_ORDER_CRITICAL, check)
+                                    : failing_key(&key, check));
+
+    if (item != NULL) {
+        omap_item_read(item, &entry);
+    }
+    return llabs((int64_t)(epoch_ms - entry.lock_index)) < STEP_MS ? entry.create_index : 0;
 }

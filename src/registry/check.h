@@ -61,5 +61,9 @@ struct registry_tally {
     uint64_t critical; /* those with at least one critical check */
 };
 struct registry_tally registry_tally(const struct registry_root *root, enum registry_kind of);
+/* Returns the Unix time since which a critical check, or any of its instance, has been critical. Returns 0 if that is unknown,
+ * as after a snapshot, or if the clock has been stepped since. `epoch_ms` is the current value of registry.epoch_ms. */
+uint64_t registry_failing_since_ms(const struct registry_root *root,
+                                   const struct registry_item *check, uint64_t epoch_ms);
 
 #endif

@@ -1,7 +1,7 @@
 #include "registry/probed.h"
 
 #include "base/array.h"
-#include "base/ascii.h"
+#include "base/net/origin.h"
 
 /* Removes everything up to the first `mark` from `text`, and returns what preceded the mark. Takes all if there is none. */
 static struct rk_bytes take_until(struct rk_bytes *text, struct rk_bytes mark)
@@ -23,24 +23,13 @@ static bool contains(struct rk_bytes text, struct rk_bytes part)
     return take_until(&text, part).size < size;
 }
 
-bool registry_hosts_equal(struct rk_bytes a, struct rk_bytes b)
-{
-    uint32_t i = 0;
-
-    while (a.size == b.size && i < a.size &&
-           rk_ascii_lower(a.data[i]) == rk_ascii_lower(b.data[i])) {
-        i++;
-    }
-    return a.size == b.size && i == a.size;
-}
-
 bool registry_host_is_local(struct rk_bytes host)
 {
     static const char *const names[] = {"localhost", "::1", "::", "0.0.0.0"};
     bool is_local = rk_bytes_has_prefix(host, REGISTRY_BYTES("127."));
 
     for (size_t i = 0; i < RK_COUNT_OF(names); i++) {
-        is_local = is_local || registry_hosts_equal(host, rk_bytes_of(names[i]));
+        is_local = is_local || rk_host_equal(host, rk_bytes_of(names[i]));
     }
     return is_local;
 }
@@ -48,20 +37,21 @@ bool registry_host_is_local(struct rk_bytes host)
 bool registry_host_has_address(const struct registry_item *check, struct rk_bytes address)
 {
     return address.size == 0 || registry_host_is_local(address) ||
-           registry_hosts_equal(address, registry_text(&check->record, REGISTRY_CHECK_ORIGIN));
+           rk_host_equal(address, registry_text(&check->record, REGISTRY_CHECK_ORIGIN));
 }
 
-bool registry_target_read(const struct registry_record *check, struct registry_target *ret)
+bool registry_target_read(const struct registry_record *check,
+                          const struct registry_record *service, struct registry_target *ret)
 {
     const uint8_t tag = registry_text(check, REGISTRY_CHECK_GRPC).size > 0   ? REGISTRY_CHECK_GRPC
                         : registry_text(check, REGISTRY_CHECK_HTTP).size > 0 ? REGISTRY_CHECK_HTTP
                                                                              : REGISTRY_CHECK_TCP;
     struct rk_bytes rest = registry_text(check, tag);
     struct rk_bytes port = take_until(&rest, REGISTRY_BYTES("/"));
-    const bool is_https = registry_hosts_equal(port, REGISTRY_BYTES("https:"));
+    const bool is_https = rk_host_equal(port, REGISTRY_BYTES("https:"));
 
     *ret = (struct registry_target){.tag = tag};
-    if (is_https || registry_hosts_equal(port, REGISTRY_BYTES("http:"))) {
+    if (is_https || rk_host_equal(port, REGISTRY_BYTES("http:"))) {
         ret->port = is_https ? 443 : 80;
         (void)take_until(&rest, REGISTRY_BYTES("/"));
         port = take_until(&rest, REGISTRY_BYTES("/"));
@@ -78,6 +68,11 @@ bool registry_target_read(const struct registry_record *check, struct registry_t
     }
     for (uint32_t i = 0; i < port.size && port.data[i] >= '0' && port.data[i] <= '9'; i++) {
         ret->port = (i > 0 ? ret->port * 10 : 0) + (uint32_t)(port.data[i] - '0');
+    }
+    if (ret->host.size == 0) {
+        ret->host = registry_text(service, REGISTRY_SERVICE_ADDRESS);
+        ret->port =
+            ret->port != 0 ? ret->port : (uint32_t)registry_number(service, REGISTRY_SERVICE_PORT);
     }
     ret->path = rest;
     return registry_text(check, tag).size > 0;

@@ -11,17 +11,17 @@
 /* The texts point into the record. */
 struct registry_target {
     uint8_t tag;          /* REGISTRY_CHECK_HTTP, REGISTRY_CHECK_TCP or REGISTRY_CHECK_GRPC */
-    struct rk_bytes host; /* without brackets; empty if the target is only a path */
+    struct rk_bytes host; /* without brackets; empty for a path on an instance without an Address */
     uint32_t port;        /* 0: neither given nor implied by the scheme */
     struct rk_bytes path; /* after the first slash, with the query; or the gRPC service */
 };
 
-/* Returns false if the check connects nowhere. The target is not validated. */
-bool registry_target_read(const struct registry_record *check, struct registry_target *ret);
+/* Returns false if the check connects nowhere. A bare path gets the Address and port of `service`, which is an empty record for
+ * a node's check. The target is not validated. */
+bool registry_target_read(const struct registry_record *check,
+                          const struct registry_record *service, struct registry_target *ret);
 /* Whether a target with this host stands for the instance's own machine, as `localhost` does. */
 bool registry_host_is_local(struct rk_bytes host);
-/* Compares host names or addresses without regard to case. */
-bool registry_hosts_equal(struct rk_bytes a, struct rk_bytes b);
 
 /* Whether an instance with this Address, which may be empty, is known to run on the host whose serfHealth is `check`. */
 bool registry_host_has_address(const struct registry_item *check, struct rk_bytes address);

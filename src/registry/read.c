@@ -1,4 +1,3 @@
-#include <stdlib.h>
 #include <string.h>
 
 #include "acl/secret_prefixes.h"
@@ -279,27 +278,6 @@ bool registry_walk_next(struct registry_walk *walk, struct registry_item *ret)
     }
     walk->place = omap_next(walk->map, walk->place);
     return true;
-}
-
-uint64_t registry_failing_since_ms(const struct registry_root *root,
-                                   const struct registry_item *check, uint64_t epoch_ms)
-{
-    enum { STEP_MS = 5000 };
-    const struct rk_bytes id = registry_text(&check->record, REGISTRY_CHECK_SERVICE_ID);
-    struct registry_key key = {2, {REGISTRY_ORDER_CRITICAL, REGISTRY_SERVICE}};
-    struct omap_entry entry = {.create_index = 0};
-
-    if (id.size == 0) {
-        registry_order_key_of_failing(&key, REGISTRY_CRITICAL);
-    }
-    registry_key_add(&key, check->node);
-    registry_key_part(&key);
-    registry_key_add(&key, id.size > 0 ? id : check->id);
-    const struct omap_item *item = omap_find(root->orders, registry_key_bytes(&key));
-    if (item != NULL) {
-        omap_item_read(item, &entry);
-    }
-    return llabs((int64_t)(epoch_ms - entry.lock_index)) < STEP_MS ? entry.create_index : 0;
 }
 
 /* --- services --- */

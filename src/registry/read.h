@@ -68,11 +68,6 @@ void registry_walk_failing(struct registry_walk *walk, const struct registry_roo
                            enum registry_status status);
 bool registry_walk_next(struct registry_walk *walk, struct registry_item *ret);
 
-/* Returns the Unix time since which a critical check, or any of its instance, has been critical. Returns 0 if that is unknown,
- * as after a snapshot, or if the clock has been stepped since. `epoch_ms` is the current value of registry.epoch_ms. */
-uint64_t registry_failing_since_ms(const struct registry_root *root,
-                                   const struct registry_item *check, uint64_t epoch_ms);
-
 /* Finds the next service by name, or the first if `after` is empty. Returns false at the end. */
 bool registry_service_next(const struct registry_root *root, struct rk_bytes after,
                            struct rk_bytes *ret);

@@ -417,14 +417,9 @@ static void targets_warn(struct api_call *call, const struct registration *regis
     (void)registry_record_read(REGISTRY_SERVICE, rk_buf_bytes(&registration->service_record),
                                &service);
     while (!registration->is_of_catalog && registry_check_next(&rest, &id, &record)) {
-        if (!registry_record_read(REGISTRY_CHECK, record, &check) ||
-            !registry_target_read(&check, &target)) {
-            continue;
-        }
-        if (target.host.size == 0 && target.port == 0) { /* only a path */
-            target.host = registry_text(&service, REGISTRY_SERVICE_ADDRESS);
-        }
-        if (target.host.size > 0 && may_be_unlisted(call, registration, target.host)) {
+        if (registry_record_read(REGISTRY_CHECK, record, &check) &&
+            registry_target_read(&check, &service, &target) && target.host.size > 0 &&
+            may_be_unlisted(call, registration, target.host)) {
             warning_add(
                 call, "a check stays critical unless its target has the address that this request "
                       "came from: otherwise register from the target, or add it to check-targets");

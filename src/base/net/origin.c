@@ -72,17 +72,6 @@ bool rk_origin_parse(struct rk_bytes text, struct rk_origin *ret)
     return text.size == 0;
 }
 
-bool rk_host_equal(struct rk_bytes a, struct rk_bytes b)
-{
-    uint32_t i = 0;
-
-    while (a.size == b.size && i < a.size &&
-           rk_ascii_lower(a.data[i]) == rk_ascii_lower(b.data[i])) {
-        i++;
-    }
-    return a.size == b.size && i == a.size;
-}
-
 /* Browsers resolve these names themselves (RFC 6761). */
 static bool is_localhost(struct rk_bytes host)
 {

@@ -7,6 +7,7 @@
 
 #include <stdbool.h>
 
+#include "base/ascii.h"
 #include "base/bytes.h"
 
 struct rk_authority {
@@ -24,8 +25,18 @@ bool rk_authority_parse(struct rk_bytes text, struct rk_authority *ret);
 /* Parses "scheme://host[:port]", with an optional final slash. Returns false for anything else, such as "null". */
 bool rk_origin_parse(struct rk_bytes text, struct rk_origin *ret);
 
-/* Schemes and hosts are compared without regard to case. */
-bool rk_host_equal(struct rk_bytes a, struct rk_bytes b);
+/* Schemes and hosts are compared without regard to case. This is inline, because the state machine does not link this directory. */
+static inline bool rk_host_equal(struct rk_bytes a, struct rk_bytes b)
+{
+    uint32_t i = 0;
+
+    while (a.size == b.size && i < a.size &&
+           rk_ascii_lower(a.data[i]) == rk_ascii_lower(b.data[i])) {
+        i++;
+    }
+    return a.size == b.size && i == a.size;
+}
+
 bool rk_origin_equal(const struct rk_origin *a, const struct rk_origin *b);
 /* Whether the host is a loopback address, localhost, or a name under localhost. */
 bool rk_host_is_loopback(struct rk_bytes host);

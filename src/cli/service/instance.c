@@ -345,8 +345,7 @@ bool instance_register(struct instance *instance)
         instance->has_owned = true;
         instance->is_announced = false; /* the registration has removed the successor check */
     }
-    if (instance->is_registered ||
-        (client_may_pass(answer) && answer->outcome != CLIENT_OUTCOME_NOT_DONE)) {
+    if (client_may_pass(answer) && answer->outcome != CLIENT_OUTCOME_NOT_DONE) {
         instance->may_be_registered = true;
     }
     return instance->is_registered;
@@ -463,7 +462,7 @@ static json_t *maintenance_of(struct instance *instance)
 {
     char id[INSTANCE_NAME_SIZE + 32];
 
-    (void)snprintf(id, sizeof(id), "_service_maintenance:%s", instance->id);
+    (void)snprintf(id, sizeof(id), REGISTRY_SERVICE_MAINTENANCE ":%s", instance->id);
     return json_object_get(call_json(&instance->call), id);
 }
 
@@ -475,8 +474,9 @@ static bool is_drained(struct instance *instance, const char *node)
 
     url_parameter(&call->url, "node", node);
     url_parameter(&call->url, "filter", "Type==maintenance");
-    return call_send(call) && (json_object_get(call_json(call), "_node_maintenance") != NULL ||
-                               (is_successor && maintenance_of(instance) != NULL));
+    return call_send(call) &&
+           (json_object_get(call_json(call), REGISTRY_NODE_MAINTENANCE) != NULL ||
+            (is_successor && maintenance_of(instance) != NULL));
 }
 
 /* If the instance cannot be removed from the previous node, it expires there. */

@@ -1,5 +1,6 @@
 #include "statemachine/command/displace.h"
 
+#include "base/net/origin.h"
 #include "registry/check.h"
 #include "registry/endpoint.h"
 #include "registry/probed.h"
@@ -92,19 +93,14 @@ static struct rk_bytes node_address(const struct registry_root *root,
                : REGISTRY_BYTES("");
 }
 
-/* Reads a check's target, and fills in what `localhost` or a bare path stands for, as the prober does. */
+/* Reads a check's target, and fills in what `localhost` stands for, as the prober does. */
 static bool target_resolve(const struct registry_record *check,
                            const struct registry_record *service, struct rk_bytes of_node,
                            struct registry_target *ret)
 {
     const struct rk_bytes own = registry_text(service, REGISTRY_SERVICE_ADDRESS);
-    const bool connects = registry_target_read(check, ret);
+    const bool connects = registry_target_read(check, service, ret);
 
-    if (ret->host.size == 0) {
-        ret->host = own;
-        ret->port =
-            ret->port != 0 ? ret->port : (uint32_t)registry_number(service, REGISTRY_SERVICE_PORT);
-    }
     if (ret->host.size == 0 || registry_host_is_local(ret->host)) {
         const bool is_origin =
             own.size > 0 && rk_bytes_compare(own, registry_text(check, REGISTRY_CHECK_ORIGIN)) == 0;
@@ -144,13 +140,15 @@ static bool has_target(const struct registry_root *root, const struct registry_r
     struct rk_bytes id;
     bool is_found = false;
 
+    if (!registry_record_read(REGISTRY_SERVICE, it->service_record, &service)) {
+        return false;
+    }
     for (struct rk_bytes rest = it->checks;
          !is_found && registry_check_next(&rest, &id, &record);) {
-        is_found = registry_record_read(REGISTRY_SERVICE, it->service_record, &service) &&
-                   registry_record_read(REGISTRY_CHECK, record, &check) &&
+        is_found = registry_record_read(REGISTRY_CHECK, record, &check) &&
                    target_resolve(&check, &service, node_address(root, it, it->node), &target) &&
                    target.tag == wanted->tag && target.port == wanted->port &&
-                   registry_hosts_equal(target.host, wanted->host) &&
+                   rk_host_equal(target.host, wanted->host) &&
                    rk_bytes_compare(target.path, wanted->path) == 0;
     }
     return is_found;
@@ -325,7 +323,12 @@ static uint32_t command_level(const struct sm *sm, const struct acl_rights *call
 
 uint32_t sm_displace_level(const struct sm *sm, struct rk_bytes command)
 {
-    return sm->feature_level < SM_ROLES_LEVEL
+    const struct registry_root root = sm_registry(sm);
+
+    /* Only a failed instance can be spared, and usually there is none. */
+    return sm->feature_level < SM_ROLES_LEVEL &&
+                   (registry_tally(&root, REGISTRY_SERVICE).critical > 0 ||
+                    registry_tally(&root, REGISTRY_NODE).critical > 0)
                ? command_level(sm, NULL, sm_command_unannotated(command))
                : 0;
 }
