@@ -31,9 +31,28 @@ static void proxy_url_write(char ret[TEXT_SIZE])
                    rk_parse_u64(port, &number) == RK_OK ? port : "8500");
 }
 
-/* Sets *is_taken if the proxy responds, which it does once it has decided on its name. The request has no token, because
- * any user can listen on the port of a stopped proxy. */
-static void proxy_ask(const char *name, uint32_t timeout_ms, bool *is_taken)
+enum verdict { VERDICT_NO_PROXY, VERDICT_PENDING, VERDICT_TAKEN, VERDICT_FREE };
+
+static enum verdict verdict_read(CURL *easy, const char *name)
+{
+    struct curl_header *header = NULL;
+    long status = 0;
+
+    curl_easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &status);
+    if (curl_easy_header(easy, PROXY_TAKEN_HEADER, 0, CURLH_HEADER, -1, &header) == CURLHE_OK) {
+        return strcmp(header->value, name) == 0 ? VERDICT_TAKEN : VERDICT_FREE;
+    }
+    if (curl_easy_header(easy, PROXY_PENDING_HEADER, 0, CURLH_HEADER, -1, &header) == CURLHE_OK) {
+        return strcmp(header->value, name) == 0 ? VERDICT_PENDING : VERDICT_FREE;
+    }
+    if (status >= HTTP_STATUS_INTERNAL_SERVER_ERROR) {
+        return VERDICT_PENDING;
+    }
+    return status == HTTP_STATUS_OK ? VERDICT_FREE : VERDICT_NO_PROXY;
+}
+
+/* The request has no token, because any user can listen on the port of a stopped proxy. */
+static enum verdict proxy_ask(const char *name, uint32_t timeout_ms)
 {
     CURL *easy = curl_easy_init();
     struct client_response response;
@@ -47,18 +66,13 @@ static void proxy_ask(const char *name, uint32_t timeout_ms, bool *is_taken)
     curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, (long)rk_min_u64(timeout_ms, PROXY_ANSWER_MS));
     curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, transfer_body_take);
     curl_easy_setopt(easy, CURLOPT_WRITEDATA, &response.body);
-    if (curl_easy_perform(easy) == CURLE_OK) {
-        struct curl_header *taken = NULL;
-        long status = 0;
-        curl_easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &status);
-        if (curl_easy_header(easy, PROXY_TAKEN_HEADER, 0, CURLH_HEADER, -1, &taken) == CURLHE_OK) {
-            *is_taken = strcmp(taken->value, name) == 0;
-        } else if (status == HTTP_STATUS_OK) {
-            *is_taken = false;
-        }
-    }
+    const CURLcode code = curl_easy_perform(easy);
+    const enum verdict verdict = code == CURLE_OK                   ? verdict_read(easy, name)
+                                 : code == CURLE_OPERATION_TIMEDOUT ? VERDICT_PENDING
+                                                                    : VERDICT_NO_PROXY;
     curl_easy_cleanup(easy);
     client_response_done(&response);
+    return verdict;
 }
 
 /* A token that may not read counts as finding nothing. */
@@ -73,7 +87,7 @@ static bool read_send(struct call *call)
 
 /* Without a word from the proxy, a check from this machine's address is taken for its own: the machine has rebooted, or
  * the command runs in a container. A name from the environment may be meant for another address, so it stays too,
- * unless this process has already seen it given up: a proxy that has lost its members does not answer. */
+ * unless a local proxy is still deciding, or this process has already seen it given up. */
 static bool name_check(struct call *call, const char *name, bool *ret_is_taken)
 {
     static bool was_taken;
@@ -90,9 +104,12 @@ static bool name_check(struct call *call, const char *name, bool *ret_is_taken)
     *ret_is_taken = false;
     if (call->response.source[0] != '\0' && !boot_is_in(boot_read(), notes)) {
         (void)snprintf(source, sizeof(source), " via %s, ", call->response.source);
-        *ret_is_taken = (given == NULL || *given == '\0' || was_taken) && *notes != '\0' &&
-                        strstr(notes, source) == NULL;
-        proxy_ask(name, call->request.timeout_ms, ret_is_taken);
+        const enum verdict verdict = proxy_ask(name, call->request.timeout_ms);
+        const bool is_elsewhere = *notes != '\0' && strstr(notes, source) == NULL;
+        const bool may_yield =
+            verdict == VERDICT_PENDING || given == NULL || *given == '\0' || was_taken;
+        *ret_is_taken =
+            verdict == VERDICT_TAKEN || (verdict != VERDICT_FREE && may_yield && is_elsewhere);
     }
     was_taken = *ret_is_taken;
     return true;

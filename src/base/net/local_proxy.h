@@ -27,6 +27,8 @@
 #define PROXY_TOKEN_HEADER "X-Raftkv-Default-Token"
 /* With /v1/agent/self, the name that the proxy has had to give up. */
 #define PROXY_TAKEN_HEADER "X-Raftkv-Name-Taken"
+/* Likewise, if the proxy has not yet found out whether the name is free. */
+#define PROXY_PENDING_HEADER "X-Raftkv-Name-Pending"
 
 #define PROXY_CHECK "_raftkv_proxy" /* the check that exists while the machine's proxy is alive */
 /* Followed by the ID of an instance that the previous machine with the name has left behind. */

@@ -121,13 +121,17 @@ static void save_await(struct relay *relay, uint64_t now_ms)
 
 static void answer_render(struct relay *relay, struct proxy_answer *answer)
 {
+    const struct proxy *proxy = relay->proxy;
+
     /* A member's not-done covers only its own attempt. */
     if (relay->may_be_applied && *proxy_answer_header(answer, outcome_header) != '\0') {
         http_response_header_static(&relay->response, outcome_header, "unknown");
     }
-    if (relay->proxy->store.is_by_address &&
+    if (proxy->name != NULL && (proxy->store.is_by_address || proxy->present_until_ms == 0) &&
         proxy_request_has_path(&relay->request, "/v1/agent/self")) {
-        http_response_header_static(&relay->response, PROXY_TAKEN_HEADER, relay->proxy->name);
+        http_response_header_static(
+            &relay->response,
+            proxy->store.is_by_address ? PROXY_TAKEN_HEADER : PROXY_PENDING_HEADER, proxy->name);
     }
     proxy_answer_render(answer, &relay->response);
 }

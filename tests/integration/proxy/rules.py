@@ -111,6 +111,18 @@ def statuses(proxy, requests):
         return list(pool.map(lambda each: proxy.request("GET", each[0], headers=each[1]).status, requests))
 
 
+def test_the_proxy_says_that_it_has_not_decided_on_its_name():
+    with World() as world:
+        world.respond = lambda seen: (200, "{}", {}) if "agent/self" in seen.path else None
+        proxy = world.proxy("--node=m")
+
+        def pending():
+            return proxy.request("GET", "/v1/agent/self").headers.get("X-Raftkv-Name-Pending")
+        wait_for("the header", lambda: pending() == "m")
+        world.respond = lambda seen: (200, "{}", {})
+        wait_for("the decision", lambda: pending() is None)
+
+
 def test_a_write_is_repeated_only_if_it_cannot_be_applied_twice():
     done, keyed = (200, "true", {}), {"Idempotency-Key": "k"}
     not_done, unknown = error(500, "no-leader", "not-done"), error(500, "server-error", "unknown")

@@ -157,6 +157,21 @@ def test_a_run_keeps_to_its_address_while_the_local_proxy_is_silent() -> None:
         same(world.hosts("web", ""), [ADDRESS])
 
 
+def test_a_clone_keeps_off_the_name_while_its_proxy_has_not_decided() -> None:
+    class Pending(http.server.BaseHTTPRequestHandler):
+        def do_GET(self) -> None:
+            self.wfile.write(b"HTTP/1.0 200 OK\r\nX-Raftkv-Name-Pending: image\r\n\r\n")
+
+    with World() as world, http.server.HTTPServer((ADDRESS, 0), Pending) as proxy:
+        threading.Thread(target=proxy.serve_forever, daemon=True).start()
+        world.callback(proxy.shutdown)
+        world.original_start()
+        world.proxy_port_set(proxy.server_port)
+        world.environment["RAFTKV_PROXY_NODE"] = "image"
+        world.start(RAFTKV, *"service register web --port 0".split())
+        wait_for_value("the instance", lambda: world.hosts("web"), [ADDRESS])
+
+
 def test_a_name_from_the_environment_stays_unless_the_local_proxy_has_given_it_up() -> None:
     with World() as world:
         world.original_start()
