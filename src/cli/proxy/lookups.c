@@ -199,7 +199,7 @@ bool proxy_lookups_update(struct proxy_lookups *lookups, const struct proxy_requ
     }
     struct proxy_lookup *old = entry_find(lookups, request);
     const bool is_good = request->is_lookup && answer->status == HTTP_STATUS_OK;
-    /* The index alone does not decide, because a cluster that was rebuilt from a backup has lower ones. */
+    /* The index alone does not decide, because a cluster that was recovered can report lower ones. */
     if (is_good && old != NULL && answer_age_ms(answer) > age_ms(old) &&
         proxy_answer_number(answer, "X-Consul-Index") < proxy_lookup_index(old)) {
         return false;

@@ -72,10 +72,15 @@ static void instances_move_to_address(struct proxy_store *store)
 {
     for (uint32_t i = 0; i < store->count; i++) {
         struct proxy_entry *entry = store->at[i];
-        if (entry->kind == PROXY_KIND_INSTANCE && entry->host != PROXY_AT_ADDRESS &&
-            !proxy_entry_is_removal(entry)) {
+        if (entry->kind != PROXY_KIND_INSTANCE || entry->host == PROXY_AT_ADDRESS) {
+            continue;
+        }
+        if (!proxy_entry_is_removal(entry)) {
             entry->host = PROXY_AT_ADDRESS;
             state_put(store, entry, PROXY_DUE);
+        } else if (entry->state == PROXY_REMOVAL_UNCERTAIN) { /* the backup may have it there */
+            entry->host = PROXY_AT_ADDRESS;
+            store->is_changed = true;
         }
     }
 }

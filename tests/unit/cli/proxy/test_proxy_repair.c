@@ -529,6 +529,23 @@ START_TEST(deregistration_under_the_address_is_repeated_under_the_name)
 }
 END_TEST
 
+START_TEST(removal_follows_a_restore_to_the_host_of_the_address)
+{
+    proxy_reconcile_name_lost(&w.store, w.now_ms);
+    three_register();
+    backup();
+    client_deregister((uint32_t)_i, "");
+    proxy_reconcile_name_gained(&w.store, true, w.now_ms);
+    rounds(2);
+    restore();
+    proxy_reconcile_name_lost(&w.store, w.now_ms);
+    rounds(4);
+    for (int i = 0; i < 3; i++) {
+        ck_assert_uint_eq(w.catalog[i].version, i != _i);
+    }
+}
+END_TEST
+
 START_TEST(refused_registration_backs_off_and_ends_with_its_token)
 {
     register_as(0, "web", 1, 1, "revoked");
@@ -673,6 +690,7 @@ TEST_SUITE(proxy_repair)
     tcase_add_loop_test(
         tcase, drain_moves_to_the_name_unless_an_earlier_machine_left_it_at_the_address, 0, 2);
     tcase_add_loop_test(tcase, deregistration_under_the_address_is_repeated_under_the_name, 0, 3);
+    tcase_add_loop_test(tcase, removal_follows_a_restore_to_the_host_of_the_address, 0, 3);
     tcase_add_test(tcase, refused_registration_backs_off_and_ends_with_its_token);
     tcase_add_test(tcase, file_of_0_7_0_is_loaded);
     tcase_add_loop_test(tcase, catalog_settles_to_what_was_asked_for, 0, 40);
