@@ -146,8 +146,9 @@ static void check_value(struct api_call *call, enum api_parameter parameter, con
 {
     const bool is_list = call->route->method == HTTP_GET &&
                          (parameter == API_PARAMETER_tag || parameter == API_PARAMETER_node_meta);
+    const bool is_off = parameter == API_PARAMETER_recurse && !call->parameters.recurse;
 
-    if (parameter_is_false_flag(parameter, value)) {
+    if (!is_off && parameter_is_false_flag(parameter, value)) {
         add_about(call, parameter, "is a flag, so it is enabled whatever its value");
     } else if (is_repeated && !is_list && strcmp(value, request_parameter(call, parameter)) != 0) {
         add_about(call, parameter, "is repeated, and only its first value is used");

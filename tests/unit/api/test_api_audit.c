@@ -45,7 +45,8 @@ static const struct {
     {"PUT", "/v1/kv/k?cas=1&cas=2", "", 200, "\"cas\" is repeated"},
     {"DELETE", "/v1/kv/k?cas=1", "{}\n", 200, NULL},
     {"DELETE", "/v1/kv/k?recurse=true", "", 200, NULL},
-    {"DELETE", "/v1/kv/k?recurse=false", "", 200, "\"recurse\" is a flag"},
+    {"DELETE", "/v1/kv/k?recurse=false", "", 200, NULL},
+    {"GET", "/v1/kv/?recurse=false", "", 200, "\"recurse\" is a flag"},
     {"DELETE", "/v1/kv/k", "{\"cas\":1}", 200, "the request body is ignored"},
     /* Transactions. The first case is what the Go client sends. */
     {"PUT", "/v1/txn?consistent",

@@ -151,6 +151,30 @@ START_TEST(case_17_delete_recurse_takes_the_prefix)
 }
 END_TEST
 
+START_TEST(false_recurse_deletes_one_key)
+{
+    static const char *const targets[] = {"/v1/kv/db?recurse=false", "/v1/kv/db?recurse=False",
+                                          "/v1/kv/db?recurse=0", "/v1/kv/db?recurse=no",
+                                          "/v1/kv/db?recurse=false&recurse"};
+
+    put("/v1/kv/db", "1");
+    put("/v1/kv/db_password", "2");
+    expect("DELETE", targets[_i], "", 200, "true");
+    ck_assert_uint_eq(send_text("DELETE", "/v1/kv/?recurse=false", "")->status, 400);
+    expect("GET", "/v1/kv/?keys", "", 200, "[\"db_password\"]");
+    expect("DELETE", "/v1/kv/db?recurse=", "", 200, "true");
+    expect("GET", "/v1/kv/?keys", "", 200, "[]");
+}
+END_TEST
+
+START_TEST(false_recurse_does_not_conflict_with_cas)
+{
+    put("/v1/kv/db", "1");
+    expect("DELETE", "/v1/kv/db?recurse=false&cas=99", "", 200, "false");
+    expect("GET", "/v1/kv/db?raw", "", 200, "1");
+}
+END_TEST
+
 START_TEST(case_18_flags_hold_64_bits_and_fall_back_to_zero)
 {
     put("/v1/kv/k?flags=18446744073709551615", "x");
@@ -523,6 +547,8 @@ TEST_SUITE(api_kv)
     tcase_add_test(tcase, case_15_delete_with_cas);
     tcase_add_test(tcase, case_16_delete_of_nothing_is_true);
     tcase_add_test(tcase, case_17_delete_recurse_takes_the_prefix);
+    tcase_add_loop_test(tcase, false_recurse_deletes_one_key, 0, 5);
+    tcase_add_test(tcase, false_recurse_does_not_conflict_with_cas);
     tcase_add_test(tcase, case_18_flags_hold_64_bits_and_fall_back_to_zero);
     tcase_add_test(tcase, case_19_bad_numbers_are_500_with_the_text_of_go);
     tcase_add_test(tcase, case_20_conflicting_flags_are_named_sorted_and_escaped);

@@ -52,6 +52,22 @@ START_TEST(revert_does_what_its_plan_shows)
 }
 END_TEST
 
+START_TEST(false_recurse_previews_reverts_and_erases_one_key)
+{
+    put("/v1/kv/app/changed_too", "stays");
+    expect("GET", "/v1/history/revert/app/changed?recurse=false&to=5", "", 200,
+           "{\"To\":5,\"Index\":10,\"Changes\":[{\"Key\":\"app/changed\",\"Action\":\"update\"}]}");
+    expect_containing("PUT", "/v1/history/revert/app/changed?recurse=false&to=5", "", 200,
+                      "\"Changed\":1");
+    put("/v1/kv/app/changed_too", "newer");
+    expect("DELETE", "/v1/history/kv/app/changed?recurse=false", "", 200, "true");
+    ck_assert_uint_eq(send_text("PUT", "/v1/history/revert/?recurse=false&to=5", "")->status, 400);
+    ck_assert_uint_eq(send_text("DELETE", "/v1/history/kv/?recurse=false", "")->status, 400);
+    ck_assert_uint_eq(count_in("/v1/kv/app/changed?history", "\"Value\""), 1);
+    ck_assert_uint_eq(count_in("/v1/kv/app/changed_too?history", "\"Value\""), 2);
+}
+END_TEST
+
 START_TEST(revert_without_recurse_changes_one_key)
 {
     expect_containing("PUT", "/v1/history/revert/app/?to=5", "", 200, "\"Changed\":0");
@@ -222,6 +238,7 @@ TEST_SUITE(api_revert)
 {
     tcase_add_checked_fixture(tcase, changed_open, harness_close);
     tcase_add_test(tcase, revert_does_what_its_plan_shows);
+    tcase_add_test(tcase, false_recurse_previews_reverts_and_erases_one_key);
     tcase_add_test(tcase, revert_without_recurse_changes_one_key);
     tcase_add_loop_test(tcase, write_after_the_plan_fails_the_revert, 0, 4);
     tcase_add_test(tcase, atomic_revert_writes_up_to_32_mib);
