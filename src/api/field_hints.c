@@ -114,3 +114,34 @@ void field_hints_explain(const struct api_call *call, const struct rk_json_usage
         rk_json_usage_visit(usage, explain, &search);
     }
 }
+
+struct likeness {
+    const char *const *names;
+    bool is_found;
+};
+
+static bool compare(void *context, const struct rk_json_unused *field)
+{
+    struct likeness *search = context;
+    char letters[LETTERS_SIZE];
+
+    letters_of(field->name, letters);
+    for (size_t i = 0; field->value.kind != RK_JSON_BOOL && search->names[i] != NULL; i++) {
+        search->is_found |= rk_typed_distance(letters, search->names[i]) <= 1;
+    }
+    return !search->is_found;
+}
+
+bool field_hints_has_like(const struct rk_json_value *object, const char *const *names)
+{
+    struct likeness search = {.names = names};
+    struct rk_json_usage usage = {.marks = NULL};
+    struct rk_json_value copy = *object;
+
+    /* To a new tracker, every field that is not empty is unused. */
+    rk_json_usage_begin(&usage, &copy);
+    rk_json_mark_searched(&copy, true);
+    rk_json_usage_visit(&usage, compare, &search);
+    rk_json_usage_done(&usage);
+    return search.is_found;
+}

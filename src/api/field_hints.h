@@ -1,4 +1,4 @@
-/* field_hints.h -- names the field that the author of a rejected registration probably meant.
+/* field_hints.h -- names the field that the author of a rejected request probably meant.
  *
  * Thread: the one that has the request. */
 #ifndef RK_API_FIELD_HINTS_H
@@ -10,5 +10,9 @@
 /* Appends a hint to the error text if the body has an unknown field that resembles a known one. */
 void field_hints_explain(const struct api_call *call, const struct rk_json_usage *usage,
                          struct http_response *response);
+
+/* Whether `object` has a field whose name is within one typo of one of `names`, and whose value is neither empty nor a
+ * boolean. `names` are in lower case and end with NULL. */
+bool field_hints_has_like(const struct rk_json_value *object, const char *const *names);
 
 #endif

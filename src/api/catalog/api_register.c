@@ -1,11 +1,14 @@
 /* /v1/catalog/register and /v1/catalog/deregister, which change nodes, services and checks on behalf of
  * any node. */
 #include <string.h>
+#include <strings.h>
 
 #include "api/answer.h"
 #include "api/body.h"
+#include "api/catalog/catalog_view.h"
 #include "api/catalog/node_alias.h"
 #include "api/catalog/registration.h"
+#include "api/field_hints.h"
 #include "api/propose.h"
 #include "api/request.h"
 #include "api/router.h"
@@ -234,6 +237,52 @@ static bool target_take(const struct rk_json_value *body, struct sm_command_dere
            record_fault(response, "the ID", "is too long");
 }
 
+/* Clients send back the node that they have read or registered, with its ID, and may do so again once it is gone. */
+static bool id_is_foreign(struct api_call *call, const struct rk_json_value *body,
+                          struct rk_bytes name)
+{
+    const struct rk_json_value value = record_pick(body, "ID", NULL);
+    const bool is_text = value.kind == RK_JSON_TEXT;
+    const struct rk_bytes id =
+        is_text ? (struct rk_bytes){value.text.data + 1, value.text.size - 2} : value.text;
+    struct catalog_node node;
+    struct registry_item item;
+
+    if (is_text ? id.size == 0 : value.kind != RK_JSON_NUMBER || rk_bytes_equal_text(id, "0")) {
+        return false;
+    }
+    if (api_waits_for_refresh(call) || !catalog_node_get(call->root, name, &node)) {
+        return false;
+    }
+    const struct rk_bytes own = registry_text(&node.item.record, REGISTRY_NODE_ID);
+    if (id.size == own.size &&
+        strncasecmp((const char *)id.data, (const char *)own.data, id.size) == 0) {
+        return false;
+    }
+    return !rk_bytes_equal(id, name) ||
+           registry_get(&call->root->registry, REGISTRY_SERVICE, name, id, &item) ||
+           registry_get(&call->root->registry, REGISTRY_CHECK, name, id, &item);
+}
+
+/* A misnamed ServiceID or CheckID must not remove the whole node. A caller who may not remove it learns nothing of it. */
+static bool extent_check(struct api_call *call, const struct rk_json_value *body,
+                         const struct sm_command *command, struct http_response *response)
+{
+    static const char *const parts[] = {"service",   "serviceid",  "servicename", "svcid",
+                                        "instance",  "instanceid", "check",       "checkid",
+                                        "checkname", NULL};
+
+    if (command->deregister.kind != REGISTRY_NODE || !propose_is_authorized(call, command) ||
+        !(field_hints_has_like(body, parts) ||
+          id_is_foreign(call, body, command->deregister.node))) {
+        return true;
+    }
+    answer_text(response, 400,
+                "An unknown field seems to name an instance or a check: use ServiceID or CheckID, "
+                "or send only Node to remove the whole node");
+    return false;
+}
+
 static enum api_action deregister_begin(struct api_call *call, const struct node_view *node,
                                         struct http_response *response)
 {
@@ -257,9 +306,13 @@ static enum api_action deregister_begin(struct api_call *call, const struct node
             command.type = SM_COMMAND_CATALOG_DEREGISTER;
         }
         /* On outdated data, an address could stand for the wrong machine. */
-        action = node_alias_applies(call->root, rk_buf_bytes(&name)) && api_waits_for_refresh(call)
-                     ? API_READ
-                     : propose(call, &command, command.deregister.node.size + id.size);
+        if (node_alias_applies(call->root, rk_buf_bytes(&name)) && api_waits_for_refresh(call)) {
+            action = API_READ;
+        } else if (extent_check(call, &body, &command, response)) {
+            action = call->wants_refresh
+                         ? API_READ
+                         : propose(call, &command, command.deregister.node.size + id.size);
+        }
     }
     rk_buf_done(&name);
     rk_buf_done(&id);

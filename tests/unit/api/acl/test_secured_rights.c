@@ -327,6 +327,16 @@ START_TEST(reserved_check_ids_need_the_right_to_their_owner)
 }
 END_TEST
 
+START_TEST(misnamed_deregistration_reveals_no_node)
+{
+    const struct uuid secret = secured_token(WRITE("service", "web"));
+    const char *body = "{'Node':'host','ID':'web'}";
+
+    secured_expect(secret.text, "PUT catalog/deregister", body, 403, "lacks permission");
+    secured_expect(ROOT_SECRET, "PUT catalog/deregister", body, 400, "use ServiceID");
+}
+END_TEST
+
 START_TEST(service_on_a_member_needs_no_right_to_its_node)
 {
     const struct sm_command member = {.type = SM_COMMAND_NODE_SET,
@@ -644,6 +654,7 @@ TEST_SUITE(secured_rights)
     tcase_add_test(tcase, recursive_write_needs_a_prefix_rule);
     tcase_add_test(tcase, denied_node_cannot_be_created_by_registering_a_service);
     tcase_add_loop_test(tcase, reserved_check_ids_need_the_right_to_their_owner, 0, 3);
+    tcase_add_test(tcase, misnamed_deregistration_reveals_no_node);
     tcase_add_test(tcase, service_on_a_member_needs_no_right_to_its_node);
     tcase_add_loop_test(tcase, displacement_needs_the_right_to_the_failed_instance, 0, 2);
     tcase_add_loop_test(tcase, displacement_respects_a_denial_in_another_case, 0, 2);

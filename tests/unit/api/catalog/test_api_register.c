@@ -279,6 +279,44 @@ START_TEST(what_is_missing_or_wrong_is_said_and_nothing_is_registered)
 }
 END_TEST
 
+#define OWN_ID "40e4a748-2192-161a-0510-9bf59fe950b5"
+
+static const struct {
+    const char *fields;
+    bool is_refused;
+} removals[] = {
+    {"\"ID\":\"web\"", true},
+    {"\"id\":\"gone\",\"ServiceID\":\"\"", true},
+    {"\"ID\":7", true},
+    {"\"ID\":\"50e4a748-2192-161a-0510-9bf59fe950b5\"", true},
+    {"\"SerivceID\":\"web\"", true},
+    {"\"Service\":{\"ID\":\"web\"}", true},
+    {"\"check-ids\":[\"c\"]", true},
+    {"\"ServiceID\":\"\",\"service_id\":\"web\"", true},
+    {"\"ID\":\"" OWN_ID "\"", false},
+    {"\"ID\":\"40E4A748-2192-161A-0510-9BF59FE950B5\"", false},
+    {"\"ID\":\"n\"", false},
+    {"\"ID\":\"\",\"ServiceID\":\"\",\"Service\":{\"ID\":\"\"},\"Checks\":[]", false},
+    {"\"Address\":\"h\",\"ServerID\":\"a\",\"Checked\":true,\"NodeMeta\":{\"service\":\"a\"}",
+     false},
+};
+
+START_TEST(misnamed_instance_or_check_does_not_remove_the_node)
+{
+    const bool is_refused = removals[_i].is_refused;
+    char body[256];
+
+    catalog("register", "{\"Node\":\"n\",\"ID\":\"" OWN_ID "\",\"Address\":\"h\","
+                        "\"Service\":{\"Service\":\"web\"}}");
+    (void)snprintf(body, sizeof(body), "{\"Node\":\"n\",%s}", removals[_i].fields);
+    for (int attempt = 0; attempt < 2; attempt++) {
+        expect_containing("PUT", "/v1/catalog/deregister", body, is_refused ? 400 : 200,
+                          is_refused ? "use ServiceID or CheckID" : "true");
+        ck_assert_uint_eq(count_in("/v1/catalog/service/web", "\"ServiceID\""), is_refused);
+    }
+}
+END_TEST
+
 /* Standard Consul clients send these fields. */
 START_TEST(nulls_and_members_that_nobody_knows_say_nothing)
 {
@@ -526,6 +564,8 @@ TEST_SUITE(api_register)
     tcase_add_test(tcase, case_109_of_several_tags_an_instance_has_all);
     tcase_add_test(tcase, case_140_nodes_are_chosen_by_their_metadata);
     tcase_add_test(tcase, what_is_missing_or_wrong_is_said_and_nothing_is_registered);
+    tcase_add_loop_test(tcase, misnamed_instance_or_check_does_not_remove_the_node, 0,
+                        sizeof(removals) / sizeof(removals[0]));
     tcase_add_test(tcase, nulls_and_members_that_nobody_knows_say_nothing);
     tcase_add_test(tcase, long_list_is_streamed_whole);
     tcase_add_test(tcase, turn_looks_at_so_many_instances_only_for_the_tags_of_a_service);
