@@ -169,6 +169,9 @@ static bool key_take(struct txn_parser *parser, const struct rk_json_value *text
         }
         *ret = (struct rk_bytes){.data = parser->texts.data + begin,
                                  .size = (uint32_t)(parser->texts.size - begin)};
+    }
+    /* An empty KeyBytes must not turn the prefix in Key into the whole store. */
+    if (ret->size > 0) {
         return true;
     }
     if (!text_take(parser, text, "Key is not a string, or too long", ret)) {

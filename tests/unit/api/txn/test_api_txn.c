@@ -240,6 +240,16 @@ START_TEST(holder_of_a_lock_is_told_from_others)
 }
 END_TEST
 
+START_TEST(empty_key_bytes_does_not_hide_the_key)
+{
+    (void)put("/v1/kv/t/1", "v");
+    (void)put("/v1/kv/other", "v");
+    txn("[{\"KV\":{\"Verb\":\"delete-tree\",\"Key\":\"t/\",\"KeyBytes\":\"\"}}]", 200,
+        "{\"Results\":[],\"Errors\":null}");
+    expect("GET", "/v1/kv/?keys", "", 200, "[\"other\"]");
+}
+END_TEST
+
 START_TEST(deletes_yield_no_results)
 {
     (void)put("/v1/kv/t/1", "v");
@@ -363,6 +373,7 @@ TEST_SUITE(api_txn)
     tcase_add_test(tcase, unknown_verb_is_an_operation_that_failed);
     tcase_add_test(tcase, each_failure_has_its_text);
     tcase_add_test(tcase, holder_of_a_lock_is_told_from_others);
+    tcase_add_test(tcase, empty_key_bytes_does_not_hide_the_key);
     tcase_add_test(tcase, deletes_yield_no_results);
     tcase_add_test(tcase, get_or_empty_answers_zeros_for_a_missing_key);
     tcase_add_test(tcase, value_above_the_limit_is_413_with_its_key);
