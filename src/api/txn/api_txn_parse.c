@@ -1,6 +1,7 @@
 #include <string.h>
 
 #include "api/body.h"
+#include "api/field_hints.h"
 #include "api/request.h"
 #include "api/txn/api_txn.h"
 #include "api/txn/api_txn_registry.h"
@@ -269,6 +270,18 @@ static bool op_finish(struct txn_parser *parser, struct txn_op *op)
     return true;
 }
 
+/* Without a Key, delete-tree empties the store, so a misnamed Key must not be ignored. */
+static bool extent_check(struct txn_parser *parser, const struct rk_json_value *object,
+                         const struct txn_op *op)
+{
+    static const char *const keys[] = {"key",  "keybytes", "keyprefix", "prefix",
+                                       "path", "folder",   "tree",      NULL};
+
+    return op->op.verb != SM_KV_DELETE_TREE || op->op.key.size > 0 ||
+           !field_hints_has_like(object, keys) ||
+           op_fault(parser, "Key is missing, and an unknown field seems to name the prefix");
+}
+
 /* The operation on a key. What Go's client says of other kinds is null; anything else in there would be
  * left out in silence. */
 static bool kv_take(const struct rk_json_value *element, struct rk_json_value *ret)
@@ -332,7 +345,8 @@ bool txn_parser_next(struct txn_parser *parser, struct txn_op *ret)
                    : op_fault(parser, "only KV, Node, Service and Check operations are supported");
     }
     rk_json_pick(&inner, member_names, MEMBERS_COUNT, values);
-    if (!members_take(parser, values, ret) || !op_finish(parser, ret)) {
+    if (!members_take(parser, values, ret) || !op_finish(parser, ret) ||
+        !extent_check(parser, &inner, ret)) {
         return false;
     }
     mark_unused_by_verb(&inner, values, ret);

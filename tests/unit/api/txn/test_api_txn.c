@@ -250,6 +250,20 @@ START_TEST(empty_key_bytes_does_not_hide_the_key)
 }
 END_TEST
 
+START_TEST(misnamed_prefix_does_not_empty_the_store)
+{
+    (void)put("/v1/kv/other", "v");
+    expect_containing("PUT", "/v1/txn", "[{\"KV\":{\"Verb\":\"delete-tree\",\"Prefix\":\"t/\"}}]",
+                      400, "Key is missing");
+    expect_containing("PUT", "/v1/txn", "[{\"KV\":{\"Verb\":\"delete-tree\",\"Kye\":\"t/\"}}]", 400,
+                      "Key is missing");
+    expect("GET", "/v1/kv/?keys", "", 200, "[\"other\"]");
+    txn("[{\"KV\":{\"Verb\":\"delete-tree\",\"Prefix\":\"\",\"Note\":\"all\"}}]", 200,
+        "{\"Results\":[],\"Errors\":null}");
+    expect("GET", "/v1/kv/?keys", "", 200, "[]");
+}
+END_TEST
+
 START_TEST(deletes_yield_no_results)
 {
     (void)put("/v1/kv/t/1", "v");
@@ -374,6 +388,7 @@ TEST_SUITE(api_txn)
     tcase_add_test(tcase, each_failure_has_its_text);
     tcase_add_test(tcase, holder_of_a_lock_is_told_from_others);
     tcase_add_test(tcase, empty_key_bytes_does_not_hide_the_key);
+    tcase_add_test(tcase, misnamed_prefix_does_not_empty_the_store);
     tcase_add_test(tcase, deletes_yield_no_results);
     tcase_add_test(tcase, get_or_empty_answers_zeros_for_a_missing_key);
     tcase_add_test(tcase, value_above_the_limit_is_413_with_its_key);
