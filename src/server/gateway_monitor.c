@@ -115,6 +115,7 @@ bool gateway_monitor_open(struct call *call, struct http_response *response)
     }
     rk_buf_init(&monitor->chunk, LOG_TAP_READ_SIZE_MAX);
     call->monitor = monitor;
+    http_response_header_static(response, "X-Accel-Buffering", "no"); /* for nginx */
     response->stream = &monitor->stream;
     return true;
 }

@@ -123,6 +123,7 @@ static void stream_begin(struct api_call *call, const struct sm_root *root,
     http_response_header_static(response, "Content-Type", "text/event-stream");
     http_response_header_static(response, "Cache-Control",
                                 call->access != NULL ? "no-cache, private" : "no-cache");
+    http_response_header_static(response, "X-Accel-Buffering", "no"); /* for nginx */
     readable_header_stream(call, response);
     api_name_cluster(response, node);
     answer_read_headers(response, node, index);

@@ -1,11 +1,13 @@
 """derived_writes.py RAFTKVD -- the cases of patches_and_conditions_are_atomic.sh."""
 import concurrent.futures
+import contextlib
 import gzip
 import json
 import shutil
 import subprocess
 import sys
 import unittest
+import urllib.request
 from pathlib import Path
 
 from harness.cases import cases_in, check, run_cases, same
@@ -26,6 +28,7 @@ http {{
     proxy_cache_path cache keys_zone=keys:1m;
     server {{
         listen 127.0.0.1:{port};
+        location ~ ^/v1/(watch|agent) {{ proxy_pass http://{node}; }}
         location / {{
             proxy_pass http://{node};
             proxy_cache keys;
@@ -127,24 +130,45 @@ def test_cached_response_has_the_tag_of_a_key_that_became_secret(cluster):
     same((len(before), len(after), before & after), (1, 1, set()))
 
 
-def test_nginx_revalidates_its_cache(cluster):
+@contextlib.contextmanager
+def nginx_before(cluster, node):
     if not shutil.which("nginx"):
         raise unittest.SkipTest("nginx is not installed")
-    node, port, path = cluster.nodes[0], free_port(), Path(cluster.directory, "nginx.conf")
+    port, path = free_port(), Path(cluster.directory, "nginx.conf")
     path.write_text(NGINX.format(port=port, node=node.client))
+    with subprocess.Popen(["nginx", "-e", "stderr", "-p", cluster.directory, "-c", path]) as nginx:
+        try:
+            address = f"127.0.0.1:{port}"
+            wait_for("nginx", lambda: try_request(address, "GET", "/healthz").status == 200)
+            yield address
+        finally:
+            nginx.kill()
+
+
+def test_nginx_revalidates_its_cache(cluster):
+    node = cluster.nodes[0]
 
     def returns(status, body):
-        response = try_request(f"127.0.0.1:{port}", "GET", "/v1/kv/cached?raw")
+        response = try_request(address, "GET", "/v1/kv/cached?raw")
         return (response.headers.get("X-Proxy"), response.body) == (status, body)
 
     send(node, "PUT", "kv/cached", "blue")
-    with subprocess.Popen(["nginx", "-e", "stderr", "-p", cluster.directory, "-c", path]) as nginx:
-        try:
-            wait_for("a revalidated response", lambda: returns("REVALIDATED", b"blue"))
-            send(node, "PUT", "kv/cached", "red")
-            wait_for("the new value", lambda: returns("EXPIRED", b"red"))
-        finally:
-            nginx.kill()
+    with nginx_before(cluster, node) as address:
+        wait_for("a revalidated response", lambda: returns("REVALIDATED", b"blue"))
+        send(node, "PUT", "kv/cached", "red")
+        wait_for("the new value", lambda: returns("EXPIRED", b"red"))
+
+
+def test_streams_arrive_through_nginx(cluster):
+    node, opener = cluster.nodes[0], urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    with nginx_before(cluster, node) as address:
+        for path, change, body in (
+                ("watch/news/", "kv/news/headline", "1"),
+                ("watch-service/news", "agent/service/register", '{"Name": "news", "ID": "headline"}'),
+                ("agent/monitor", "agent/service/deregister/headline?headline", None)):  # logs a warning
+            with opener.open(f"http://{address}/v1/{path}", timeout=30) as stream:
+                send(node, "PUT", change, body)
+                check(any(b"headline" in line for line in stream), f"{path} has ended")
 
 
 def test_tag_from_before_a_restore_matches_nothing(cluster):
