@@ -139,7 +139,7 @@ static int udp_open(const struct http_listener *listener)
     struct sockaddr_storage name = {.ss_family = AF_UNSPEC};
     socklen_t size = sizeof(name);
 
-    if (getsockname(http_listener_fd(listener), (struct sockaddr *)&name, &size) != 0) {
+    if (getsockname(http_listener_socket(listener), (struct sockaddr *)&name, &size) != 0) {
         return -1;
     }
     const int udp = socket(name.ss_family, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);

@@ -9,17 +9,22 @@
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
+#include <sys/epoll.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include "base/assert.h"
 #include "base/heap.h"
 #include "base/limits.h"
+#include "base/log.h"
 
 enum { ACCEPT_RETRIES_MAX = 16, PORT_TEXT_SIZE = 6 };
 
 struct http_listener {
     int socket;
+    int twin;    /* the other loopback address of localhost, or -1; trades places with `socket` */
+    int epoll;   /* watches both sockets if there is a twin, else -1 */
     int reserve; /* a descriptor to give up when there are no others */
     uint16_t port;
 };
@@ -112,9 +117,51 @@ static struct http_listener *listener_new(int socket)
 {
     struct http_listener *listener = rk_heap_alloc(sizeof *listener);
 
-    *listener = (struct http_listener){
-        .socket = socket, .reserve = reserve_open(), .port = port_of(socket)};
+    *listener = (struct http_listener){.socket = socket,
+                                       .twin = -1,
+                                       .epoll = -1,
+                                       .reserve = reserve_open(),
+                                       .port = port_of(socket)};
     return listener;
+}
+
+static void close_if_open(int fd)
+{
+    if (fd >= 0) {
+        (void)close(fd);
+    }
+}
+
+/* Clients disagree on whether localhost is 127.0.0.1 or ::1. The second address is optional, because the machine may
+ * lack IPv6, or another program may have the port there. */
+static void twin_open(struct http_listener *listener, int first_family)
+{
+    const struct addrinfo hints = {.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV,
+                                   .ai_socktype = SOCK_STREAM};
+    const char *host = first_family == AF_INET ? "::1" : "127.0.0.1";
+    struct epoll_event event = {.events = EPOLLIN};
+    struct addrinfo *found = NULL;
+    char port[PORT_TEXT_SIZE];
+
+    (void)snprintf(port, sizeof(port), "%u", listener->port);
+    if (getaddrinfo(host, port, &hints, &found) != 0) {
+        return;
+    }
+    const int twin = socket_listen(found);
+    if (twin < 0 && errno == EADDRINUSE) {
+        rk_log(RK_LOG_WARN, "http", "loopback_address_in_use", RK_TEXT("host", host),
+               RK_TEXT("port", port), RK_END);
+    }
+    freeaddrinfo(found);
+    const int epoll = twin < 0 ? -1 : epoll_create1(EPOLL_CLOEXEC);
+    if (epoll < 0 || epoll_ctl(epoll, EPOLL_CTL_ADD, listener->socket, &event) != 0 ||
+        epoll_ctl(epoll, EPOLL_CTL_ADD, twin, &event) != 0) {
+        close_if_open(epoll);
+        close_if_open(twin);
+        return;
+    }
+    listener->twin = twin;
+    listener->epoll = epoll;
 }
 
 enum rk_status http_listener_open(const char *address, struct http_listener **ret, char *error)
@@ -135,11 +182,15 @@ enum rk_status http_listener_open(const char *address, struct http_listener **re
     }
     const int socket = socket_listen(found); /* the first: what a name means is the operator's */
     const int reason = errno;
+    const int family = found->ai_family;
     freeaddrinfo(found);
     if (socket < 0) {
         return fail(error, address, strerror(reason));
     }
     *ret = listener_new(socket);
+    if (strcasecmp(split.host, "localhost") == 0) {
+        twin_open(*ret, family);
+    }
     return RK_OK;
 }
 
@@ -149,13 +200,18 @@ void http_listener_close(struct http_listener *listener)
         return;
     }
     (void)close(listener->socket);
-    if (listener->reserve >= 0) {
-        (void)close(listener->reserve);
-    }
+    close_if_open(listener->twin);
+    close_if_open(listener->epoll);
+    close_if_open(listener->reserve);
     rk_heap_free(listener);
 }
 
 int http_listener_fd(const struct http_listener *listener)
+{
+    return listener->epoll >= 0 ? listener->epoll : listener->socket;
+}
+
+int http_listener_socket(const struct http_listener *listener)
 {
     return listener->socket;
 }
@@ -184,7 +240,7 @@ static bool is_of_one_connection(int reason)
            reason != ENOMEM;
 }
 
-enum rk_status http_listener_accept(struct http_listener *listener, int *ret)
+static enum rk_status socket_accept(struct http_listener *listener, int *ret)
 {
     const int yes = 1;
     int fd = -1;
@@ -207,6 +263,23 @@ enum rk_status http_listener_accept(struct http_listener *listener, int *ret)
     return RK_BUSY;
 }
 
+/* The two sockets take turns, so that neither starves. */
+enum rk_status http_listener_accept(struct http_listener *listener, int *ret)
+{
+    enum rk_status status = RK_NOT_FOUND;
+
+    if (listener->twin < 0) {
+        return socket_accept(listener, ret);
+    }
+    for (int i = 0; i < 2 && status == RK_NOT_FOUND; i++) {
+        const int next = listener->twin;
+        listener->twin = listener->socket;
+        listener->socket = next;
+        status = socket_accept(listener, ret);
+    }
+    return status;
+}
+
 /* A filter that drops the packets that open a connection, and no others: one whose handshake ends at this
  * moment inherits it. */
 void http_listener_refuse(const struct http_listener *listener)
@@ -219,8 +292,11 @@ void http_listener_refuse(const struct http_listener *listener)
         {.code = BPF_RET | BPF_K, .k = UINT32_MAX},
     };
     const struct sock_fprog program = {.len = sizeof no_syn / sizeof no_syn[0], .filter = no_syn};
+    const int sockets[] = {listener->socket, listener->twin};
 
-    const int failed =
-        setsockopt(listener->socket, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program);
-    RK_MAYBE(failed != 0); /* then a few may be reset */
+    for (int i = 0; i < 2 && sockets[i] >= 0; i++) {
+        const int failed =
+            setsockopt(sockets[i], SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program);
+        RK_MAYBE(failed != 0); /* then a few may be reset */
+    }
 }

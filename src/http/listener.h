@@ -17,7 +17,8 @@ struct http_listener;
 enum { HTTP_LISTENER_ERROR_SIZE = 384 };
 
 /* Listens on host:port. The host is a name, an IPv4 address, [IPv6], or empty for all interfaces. Port 0
- * lets the kernel choose. Close *ret with http_listener_close().
+ * lets the kernel choose. A name stands for its first address, and `localhost` also for the other loopback address if that
+ * is available. Close *ret with http_listener_close().
  * Errors: RK_INVALID (malformed address), RK_IO. `error` (at least HTTP_LISTENER_ERROR_SIZE bytes) then
  * holds a line such as "cannot listen on 127.0.0.1:8500: Address already in use". */
 RK_MUST_USE enum rk_status http_listener_open(const char *address, struct http_listener **ret,
@@ -26,6 +27,8 @@ void http_listener_close(struct http_listener *listener); /* NULL is allowed */
 
 int http_listener_fd(const struct http_listener *listener);        /* poll it for connections */
 uint16_t http_listener_port(const struct http_listener *listener); /* the port actually bound */
+int http_listener_socket(
+    const struct http_listener *listener); /* before any accept: that of the first address */
 
 /* Accepts without blocking. The socket is non-blocking, close-on-exec and has TCP_NODELAY.
  * Errors: RK_NOT_FOUND (no pending connection), RK_BUSY (out of descriptors; one pending connection was

@@ -157,6 +157,30 @@ START_TEST(ipv6_address_stands_in_brackets)
 }
 END_TEST
 
+START_TEST(localhost_stands_for_both_loopback_addresses)
+{
+    struct http_listener *both = NULL;
+    const bool has_ipv6 = http_listener_open("[::1]:0", &both, error) == RK_OK;
+    int accepted = -1;
+
+    http_listener_close(both);
+    http_listener_close(listener);
+    ck_assert_msg(http_listener_open("localhost:0", &listener, error) == RK_OK, "%s", error);
+    const struct sockaddr_in6 address = {.sin6_family = AF_INET6,
+                                         .sin6_port = htons(http_listener_port(listener)),
+                                         .sin6_addr = IN6ADDR_LOOPBACK_INIT};
+    for (int i = 0; i < (has_ipv6 ? 4 : 2); i++) {
+        const int client = i < 2 ? connected() : socket(AF_INET6, SOCK_STREAM | SOCK_CLOEXEC, 0);
+        struct pollfd wait = {.fd = http_listener_fd(listener), .events = POLLIN};
+        ck_assert(i < 2 || connect(client, (const struct sockaddr *)&address, sizeof address) == 0);
+        ck_assert_int_eq(poll(&wait, 1, -1), 1);
+        ck_assert_int_eq(http_listener_accept(listener, &accepted), RK_OK);
+        ck_assert(close(accepted) == 0 && close(client) == 0);
+    }
+    ck_assert_int_eq(http_listener_accept(listener, &accepted), RK_NOT_FOUND);
+}
+END_TEST
+
 START_TEST(empty_host_stands_for_all_addresses)
 {
     struct http_listener *other = NULL;
@@ -252,6 +276,7 @@ TEST_SUITE(http_listener)
     tcase_add_test(tcase, address_that_is_too_long_is_refused);
     tcase_add_test(tcase, address_of_another_machine_is_refused);
     tcase_add_test(tcase, ipv6_address_stands_in_brackets);
+    tcase_add_test(tcase, localhost_stands_for_both_loopback_addresses);
     tcase_add_test(tcase, empty_host_stands_for_all_addresses);
     tcase_add_test(tcase, accept_does_not_wait);
     tcase_add_test(tcase, accepted_socket_is_ready_for_a_loop);
