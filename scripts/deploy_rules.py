@@ -3,7 +3,9 @@
 Run by check-deploy. Each rule is a function that yields its violations."""
 import os
 import re
+import subprocess
 import sys
+import tempfile
 from collections.abc import Iterator
 
 import yaml
@@ -86,10 +88,30 @@ def images_are_of_this_version():
 
 def health_check_has_time():
     check = re.search(r"HEALTHCHECK (.*) CMD (.*)", read("deploy/Dockerfile"))
-    if '"status", "--check"' not in check[2]:
+    if "raftkv status --check" not in check[2]:
         yield "Dockerfile: the health check does not ask for a quorum"
     if seconds(re.search(r"--timeout=(\S+)", check[1])[1]) <= CHECK_SECONDS:
         yield "Dockerfile: the health check is cut off before it can say why"
+
+
+def health_check_finds_the_node() -> Iterator[str]:
+    command = read("deploy/Dockerfile").split("\nHEALTHCHECK ")[1].split(" CMD ")[1].splitlines()[0]
+    with tempfile.TemporaryDirectory() as folder:
+        for name, text in ("raftkv", '#!/bin/sh\nprintf %s "$RAFTKV_ADDR"'), ("set.env", "RAFTKV_ADDR=n1"):
+            with open(os.path.join(folder, name), "w", encoding="utf-8") as file:
+                file.write(text)
+        os.chmod(os.path.join(folder, "raftkv"), 0o755)
+        for listen, others, expected in (
+                ("0.0.0.0:8501", {}, "127.0.0.1:8501"), ("[::]:8501", {}, "127.0.0.1:8501"),
+                (":8501", {}, "127.0.0.1:8501"), ("", {}, "127.0.0.1:8500"),
+                ("10.0.0.1:8501", {}, "10.0.0.1:8501"), ("[fd00::1]:8501", {}, "[fd00::1]:8501"),
+                (":8501", {"RAFTKV_ADDR": "https://n1"}, "https://n1"),
+                (":8501", {"RAFTKV_CLIENT_ENV": folder + "/set.env"}, "")):
+            variables = {"PATH": f"{folder}:{os.environ['PATH']}", "RAFTKV_CLIENT_LISTEN": listen,
+                         "RAFTKV_CLIENT_ENV": os.devnull, **others}
+            used = subprocess.run(["sh", "-c", command], env=variables, capture_output=True, text=True).stdout
+            if used != expected:
+                yield f"Dockerfile: with {listen} and {others}, the health check connects to {used!r}"
 
 
 def compose_comes_back():
@@ -155,7 +177,7 @@ def names_are_those_of_the_pods():
 
 
 RULES = (context_has_sources_only, images_are_of_this_version, health_check_has_time, compose_comes_back,
-         compose_builds_image_once, image_has_ca_certificates,
+         compose_builds_image_once, image_has_ca_certificates, health_check_finds_the_node,
          pod_ends_in_time, probes_fit, names_are_those_of_the_pods)
 
 

@@ -11,7 +11,7 @@ from harness.waiting import wait_for
 from sandbox import SOURCE, enter, run, spawn
 
 SETTINGS = (SOURCE / "deploy/Dockerfile").read_text().split("\nENV ")[1].replace("/var/lib/raftkv", "volume")
-VARIABLES = re.findall(r"RAFTKV_\w+=\S+", SETTINGS)
+VARIABLES = re.findall(r"RAFTKV_\w+=\S+", SETTINGS.split("\nHEALTHCHECK ")[0])
 
 
 @contextlib.contextmanager
