@@ -8,6 +8,7 @@
 #include "base/heap.h"
 #include "base/min.h"
 #include "snapshots/work.h"
+#include "statemachine/history.h"
 #include "statemachine/image/restore.h"
 #include "statemachine/size.h"
 #include "storage/data_dir.h"
@@ -260,7 +261,7 @@ static raft_index next_index(const struct recovering *recovering)
         rk_max_u64(rk_max_u64(sm_view(recovering->sm).last_applied, recovering->ret->lost_index),
                    recovering->known_index);
     const raft_index by_clock =
-        INDEX_GAP + (rk_max_u64(rk_wall_ms(), EPOCH_MS) - EPOCH_MS) * INDEXES_PER_MS;
+        SM_RECOVERY_INDEX_MIN + (rk_max_u64(rk_wall_ms(), EPOCH_MS) - EPOCH_MS) * INDEXES_PER_MS;
 
     return by_clock > last ? by_clock : last + INDEX_GAP;
 }

@@ -110,6 +110,11 @@ static struct sm_history_segment *segment_new(struct sm_history *history, uint32
     return segment;
 }
 
+bool sm_history_may_have_lost(const struct sm_root *root, raft_index index)
+{
+    return root->history.floor >= SM_RECOVERY_INDEX_MIN && index < root->history.floor;
+}
+
 void sm_history_reclaim(struct sm_history *history, uint64_t oldest_version)
 {
     struct sm_history_segment **link = &history->retired;

@@ -23,6 +23,9 @@ enum {
     SM_HISTORY_SEGMENT_SIZE = 64 * 1024, /* larger only if a single event needs it */
 };
 
+/* A recovery continues at this index or above, which a cluster hardly reaches by itself. */
+#define SM_RECOVERY_INDEX_MIN UINT64_C(10000000000)
+
 struct sm_history {
     struct omap_heap *heap; /* borrowed; provides the version and memory accounting */
     struct sm_history_segment *first;
@@ -48,6 +51,10 @@ void sm_history_forget(struct sm_history *history, struct rk_bytes key, bool is_
 
 /* Returns the buffer's current extent, for a root that is being published. */
 struct sm_history_view sm_history_view(const struct sm_history *history);
+
+/* Whether `index` may be that of an entry that a recovery has lost. The index of the recovery is not stored, but it is the buffer's
+ * first floor. The result is therefore also true for a later index once the buffer has evicted it. */
+bool sm_history_may_have_lost(const struct sm_root *root, raft_index index);
 
 /* Frees what only roots older than `oldest_version` could reach. */
 void sm_history_reclaim(struct sm_history *history, uint64_t oldest_version);

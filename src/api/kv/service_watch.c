@@ -6,6 +6,7 @@
 #include "api/request.h"
 #include "base/assert.h"
 #include "base/heap.h"
+#include "statemachine/history.h"
 
 enum { STEP_COST = API_EVENTS_SLICE_SIZE / 256 }; /* per visited instance, in output bytes */
 
@@ -218,9 +219,18 @@ static void reset(struct service_watch *watch, const struct sm_root *root, struc
     sse_mark(chunk, "reset", root->last_applied);
 }
 
+/* The digest in an ID covers only which instances and checks exist, so it does not reveal a lost change of one. */
+static bool may_have_lost_changes(const struct service_watch *watch, const struct sm_root *root)
+{
+    bool is_absent = false;
+
+    return sm_history_may_have_lost(root, watch->index) &&
+           sm_service_index(root, watch->service, &is_absent) != watch->index;
+}
+
 static void start(struct service_watch *watch, const struct sm_root *root, struct rk_buf *chunk)
 {
-    if (watch->index == 0) {
+    if (watch->index == 0 || may_have_lost_changes(watch, root)) {
         reset(watch, root, chunk);
     } else if (watch->index <= root->last_applied) {
         watch->phase = PHASE_RESUMING;

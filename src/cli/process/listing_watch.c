@@ -348,7 +348,7 @@ static uint64_t rest_ms(const struct listing_watch *watch)
     return watch->changes > 0 ? watch->debounce_ms : TURN_MS;
 }
 
-/* The first read after an outage sends no index, because a rebuilt cluster's indexes start over. */
+/* The first read after an outage sends no index, because a recovery may have lost the last one. */
 bool listing_watch_next_within(struct listing_watch *watch, uint64_t wait_ms)
 {
     const uint32_t before = watch->changes;

@@ -123,13 +123,19 @@ static bool await_merge(struct blocking_queries *queries, struct client_request 
     return true;
 }
 
-/* The query's index is from another history, so it waits for any change after `index` instead. Its client's data is
- * probably outdated already, but a response at once would make a client spin if it keeps sending that index. */
+/* With an index from another history, the client's data is probably outdated already. But a response at once would make a
+ * client spin if it keeps sending that index. */
+static void shorten(const struct blocking_queries *queries, struct client_wait *wait)
+{
+    wait->until_ms = rk_min_u64(wait->until_ms, queries->context->now_ms + FOREIGN_INDEX_WAIT_MS);
+}
+
+/* The query's index is ahead of the cluster, so it waits for any change after `index` instead. */
 static void rebase(const struct blocking_queries *queries, struct client_wait *wait,
                    raft_index index)
 {
     wait->after = index;
-    wait->until_ms = rk_min_u64(wait->until_ms, queries->context->now_ms + FOREIGN_INDEX_WAIT_MS);
+    shorten(queries, wait);
 }
 
 void blocking_queries_add(struct blocking_queries *queries, struct client_request *request)
@@ -149,6 +155,9 @@ void blocking_queries_add(struct blocking_queries *queries, struct client_reques
              : !sm_watch_add(queries->set, &wait->topic, wait->after, &wait->watcher))) {
         completions_add(queries->context->completions, request, RK_OK);
         return;
+    }
+    if (wait->watcher.may_be_lost) {
+        shorten(queries, wait);
     }
     deadlines_set(&queries->deadlines, &wait->deadline, wait->until_ms);
     if (wait->token != NULL) {

@@ -10,8 +10,9 @@
  * changes do not extend that wait. It fails with RK_LAGGING if the merge does not arrive in time.
  *
  * An index that is ahead of this node after a read index is from another history, such as that of a cluster that was
- * rebuilt from a backup. Such a query waits for the next change instead. A stale query has no read index, and may be ahead
+ * founded again by hand. Such a query waits for the next change instead. A stale query has no read index, and may be ahead
  * only because this node lags. It keeps its index until a probe, a read that this module makes, has decided that.
+ * A recovery skips the indexes that it has lost, so those are behind this node. Both kinds wait at most FOREIGN_INDEX_WAIT_MS.
  *
  * Thread: the node thread. */
 #ifndef RK_NODE_REQUEST_BLOCKING_QUERIES_H

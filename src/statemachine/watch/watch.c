@@ -9,6 +9,7 @@
 #include "omap/omap.h"
 #include "registry/names.h"
 #include "statemachine/apps/apps.h"
+#include "statemachine/history.h"
 #include "statemachine/watch/watch_tree.h"
 
 /* With more changes in one root, or more groups touched, than this, looking at every group once is
@@ -447,6 +448,7 @@ bool sm_watch_add(struct sm_watch_set *set, const struct sm_topic *topic, raft_i
     *watcher = (struct sm_watcher){
         .group = group, .after = after, .reader = topic->reader, .instance = topic->instance};
     watcher->was_absent = is_absent_to(set, watcher, &state);
+    watcher->may_be_lost = after > state.index && sm_history_may_have_lost(&set->root, after);
     ring_push(&group->waiting, watcher);
     return true;
 }

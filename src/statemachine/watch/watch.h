@@ -31,6 +31,7 @@ struct sm_watcher {
     const struct acl_rights *reader;          /* the topic's reader; borrowed while it waits */
     const struct sm_topic_instance *instance; /* likewise */
     bool was_absent;                          /* the topic was absent when last evaluated */
+    bool may_be_lost; /* `after` may be the index of a change that a recovery has lost */
 };
 
 struct sm_watch_set *sm_watch_set_new(void);

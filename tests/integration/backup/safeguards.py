@@ -6,11 +6,14 @@ import re
 import shutil
 import signal
 import subprocess
+import urllib.request
 from pathlib import Path
 
 from harness.cases import cases_in, check, run_cases, same
 from harness.cluster import Cluster, Node
 from harness.waiting import wait_for
+
+INDEX = "X-Consul-Index"
 
 
 def run(line: str) -> str:
@@ -131,6 +134,54 @@ def test_recovery_of_a_lagging_member_raises_the_fencing_tokens() -> None:
             same(node.request("GET", "/v1/kv/a?raw").body, b"restored")
             before, highest = highest, fence(node)
             check(highest > before, f"{highest} follows {before}")
+
+
+def first_events(node: Node, path: str, last: str) -> str:
+    """Reads a stream up to the end of the first event of the type `last`."""
+    text = ""
+    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    with opener.open(f"http://{node.client}/v1/{path}", timeout=60) as stream:
+        while not (f"event: {last}\n" in text and text.endswith("\n\n")):
+            line = stream.readline().decode()
+            check(line != "" and "keep-alive" not in line, f"{path} sends no {last}: {text}")
+            text += line
+    return text
+
+
+def test_positions_that_a_recovery_has_lost_match_nothing() -> None:
+    def write(value: str) -> None:
+        put(node, "kv/a", value)
+        put(node, "agent/service/register", json.dumps({"Name": "db", "Tags": [value]}))
+
+    with Cluster("raftkvd", 1) as cluster:
+        node, = cluster.nodes
+        write("kept")
+        node.stop()
+        shutil.copytree(node.data_dir, "survivor")
+        node.start()
+        wait_for("the node", node.is_ready)
+        write("lost")
+        key = node.request("GET", "/v1/kv/a?raw").headers
+        streams = [f"watch-service/db?since={node.request('GET', '/v1/health/service/db').headers[INDEX]}"]
+        for path in "watch/a", "watch-service/db":
+            ids = re.findall(r"^id: (.*)", first_events(node, f"{path}?since=0", "listed"), re.MULTILINE)
+            streams.append(f"{path}?since={ids[-1]}")
+        node.stop()
+        shutil.rmtree(node.data_dir)
+        shutil.move("survivor", node.data_dir)
+        identity = json.loads(run(f"inspect --data-dir {node.data_dir}"))["configuration"]["cluster_id"]
+        run(f"recover --data-dir {node.data_dir} --cluster-id {identity}")
+        node.start()
+        wait_for("the node", node.is_ready)
+
+        same(put(node, f"kv/a?cas={key[INDEX]}", "new"), b"false")
+        same(node.request("PUT", "/v1/kv/a", "new", headers={"If-Match": key["ETag"]}).status, 412)
+        same(node.request("GET", "/v1/kv/a?raw", headers={"If-None-Match": key["ETag"]}).body, b"kept")
+        for path in streams:
+            check("event: reset\n" in first_events(node, path, "put"), f"{path} keeps the lost state")
+        put(node, "agent/service/register", json.dumps({"Name": "db", "ID": "db2"}))
+        for path in streams:
+            check("event: reset\n" in first_events(node, path, "put"), f"{path} skips the lost state")
 
 
 def logs(folder: str) -> str:

@@ -2,6 +2,8 @@
 #include "node/request/blocking_queries.h"
 
 #include "node/common/completions.h"
+#include "statemachine/history.h"
+#include "statemachine/image/restore.h"
 #include "support/run.h"
 #include "support/sm_commands.h"
 
@@ -387,6 +389,48 @@ START_TEST(query_that_ends_during_the_probe_is_forgotten)
 }
 END_TEST
 
+/* -- indexes that a recovery has skipped -- */
+
+/* The key "k" has the index 1, and the event buffer begins after `floor`. */
+static const struct {
+    raft_index floor;
+    const char *key;
+    raft_index after;
+    bool is_short;
+} skips[] = {
+    {SM_RECOVERY_INDEX_MIN, "k", 2, true},
+    {SM_RECOVERY_INDEX_MIN, "k", SM_RECOVERY_INDEX_MIN - 1, true},
+    {SM_RECOVERY_INDEX_MIN, "created in the lost history", 2, true},
+    {2 * SM_RECOVERY_INDEX_MIN, "k", SM_RECOVERY_INDEX_MIN + 2, true}, /* a second recovery */
+    {SM_RECOVERY_INDEX_MIN, "k", 1, false},
+    {SM_RECOVERY_INDEX_MIN, "k", SM_RECOVERY_INDEX_MIN, false},
+    {1000, "k", 2, false}, /* no recovery, but evicted events */
+};
+
+START_TEST(only_an_index_that_a_recovery_may_have_lost_shortens_the_wait)
+{
+    context.last_applied = skips[_i].floor;
+    sm_restart_at(sm, &(struct sm_place){.term = 2, .index = context.last_applied});
+    const struct sm_root root = sm_publish(sm);
+    blocking_queries_published(&queries, &root);
+    for (uint32_t i = 0; i < 2; i++) {
+        requests[i] = read_of(skips[_i].key, 600000);
+        requests[i].wait.after = skips[_i].after;
+        requests[i].wait.is_stale = i == 1;
+        add(i);
+    }
+    context.now_ms += FOREIGN_INDEX_WAIT_MS - 1;
+    turn();
+    ck_assert_uint_eq(responses[0] + responses[1], 0);
+    context.now_ms += 1;
+    turn();
+    ck_assert_uint_eq(responses[0] + responses[1], skips[_i].is_short ? 2 : 0);
+    put(skips[_i].key, "changed");
+    turn();
+    ck_assert(responses[0] == 1 && responses[1] == 1);
+}
+END_TEST
+
 TEST_SUITE(blocking_queries)
 {
     tcase_add_checked_fixture(tcase, setup, teardown);
@@ -407,4 +451,6 @@ TEST_SUITE(blocking_queries)
     tcase_add_test(tcase, probe_does_not_decide_a_query_that_arrived_after_it);
     tcase_add_test(tcase, stale_query_that_is_ahead_outlasts_a_missing_leader_and_a_failed_probe);
     tcase_add_test(tcase, query_that_ends_during_the_probe_is_forgotten);
+    tcase_add_loop_test(tcase, only_an_index_that_a_recovery_may_have_lost_shortens_the_wait, 0,
+                        sizeof(skips) / sizeof(skips[0]));
 }
