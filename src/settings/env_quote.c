@@ -278,8 +278,14 @@ const char *env_quote(struct rk_buf *out, struct rk_bytes value, struct rk_bytes
                "cannot keep it without adding another one or other shell syntax";
     }
     if (!expands && !quotes_try(out, value, before, false)) {
-        return "the new value needs an escape, which the readers of .env files interpret "
-               "differently";
+        /* Only a shell reads \` as a backtick, and only the other readers take \r for a carriage return. */
+        if (text_contains(value, "`") || text_contains(value, "\r")) {
+            return "the new value needs an escape, which the readers of .env files interpret "
+                   "differently";
+        }
+        (void)value_write(out, value, '"', before, false);
+        patch_warn(listener, "a value needs backslash escapes, which a shell removes, but "
+                             "python-dotenv and dotenv for Node.js can misread");
     }
     if (out->size > start && ((before.quote == 0 && out->size - start > value.size) ||
                               (memchr(out->data + start, '\n', out->size - start) != NULL &&

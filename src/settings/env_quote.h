@@ -1,7 +1,8 @@
 /* env_quote.h -- writes a value of a .env file.
  *
  * The format has no standard. Shells, Docker Compose and the dotenv libraries of Python and Node.js agree only about plain words and
- * about quotes without escapes. Any other notation is written only where the old value used it. Thread: any. */
+ * about quotes without escapes. Any other notation is written where the old value used it. A value that fits none of these gets the
+ * escapes of a shell, and a warning. Thread: any. */
 #ifndef RK_SETTINGS_ENV_QUOTE_H
 #define RK_SETTINGS_ENV_QUOTE_H
 

@@ -180,21 +180,21 @@ bool patch_opens_gap(const struct document_node *old, const struct document_node
     struct rk_buf maps = maps_collect(&before);
     const struct item *items = (const void *)after.data;
     bool has_gap = false;
-    bool is_list = false; /* with an old gap or no item 0, it may be a map such as page[404] */
+    bool is_removal = false; /* from a list: names with an old gap may be a map, like page[404] */
 
     for (size_t i = 0; i < after.size / sizeof(*items); i++) {
         if (follows_gap(&after, items[i]) && !follows_gap(&before, items[i])) {
             has_gap = true;
-            is_list |= !has_item(&maps, items[i].list, 0) &&
-                       (has_item(&before, items[i].list, 0) || has_item(&after, items[i].list, 0));
+            is_removal |= has_item(&before, items[i].list, items[i].index - 1) &&
+                          !has_item(&maps, items[i].list, 0);
         }
     }
-    if (has_gap && !is_list) {
+    if (has_gap && !is_removal) {
         patch_warn(listener, "the numbers in brackets have a gap or do not start at 0, so Spring "
                              "Boot cannot read them as a list");
     }
     rk_buf_done(&maps);
     rk_buf_done(&before);
     rk_buf_done(&after);
-    return is_list;
+    return is_removal;
 }

@@ -12,6 +12,7 @@ VALUES = ["plain", "", "two words", "Zürich😀à", "a#b", "a # c", "it's", 'sa
           "\\\\host\\share", "end\\", "http://h:1/p?a=b&c", "${TRIAL}/x", "pa$TRIAL", "5$", "k'9$x", "~/x",
           "`echo ran`", "it's `echo ran`", "$(echo no)", "a;echo no", " padded ", "one\ntwo", '{"a":[1]}']
 SUFFIX = ":6432"
+NAMES = {"node": "Node.js"}  # of readers in warnings
 NOTATIONS = ["old", "", "'old'", '"old"', "old # why", "two words", "a#b", "a?b&c", '{"a":[2]}', "C:\\dir",
              "pg://${HOST}:1", '"pg://${HOST}:1"', '"$HOST x"', "${PORT:-80}", "'$HOST'", '"\\$HOST"',
              "$(echo a)", '"a\\nb"', '"a\nb"', '"a \\"b\\""', '"a\\\\b"', "'a\\\\b'", '"it\'s"']
@@ -70,7 +71,8 @@ def try_env(command: list[str], readers: Readers, title: str, data: bytes, seed:
             failed = list(misreaders(before, seen, stored, name, value))
             if ("sh" in before and "sh" not in seen) or readers.runs_mark(after):
                 failed.append("sh")
-            silent = [reader for reader in failed if reader == "sh" or f" {reader} " not in said]
+            silent = [reader for reader in failed
+                      if reader == "sh" or f" {NAMES.get(reader, reader)} " not in said]
             comments = [line for line in data.splitlines() if line.startswith(b"#")]
             is_wrong = silent or any(line not in after for line in comments)
             outcome = "wrong" if is_wrong else f"warned about {' and '.join(failed)}" if failed else "right"

@@ -1,6 +1,8 @@
 """The cases of settings_files_are_patched.sh. They share a node, so each uses its own keys."""
 import concurrent.futures
 import json
+import random
+import subprocess
 
 from commands import definition, document, put, run, write
 from harness.cases import cases_in, run_cases, same
@@ -81,7 +83,7 @@ def test_list_in_brackets_needs_no_extension():
 def test_list_of_properties_gets_no_gap():
     text = "h[0]=a\nh[1]=b\nr[0].id=x\nr[0].l[0]=1\nr[1].id=y\n"
     put("gap.properties", text)
-    for words in "h.0=null", "h.3=c", "r[0]=null", "r.0.l.2=1", "h.1=null h.2=c", "n=[1,null,2]":
+    for words in "h.0=null", "r[0]=null", "h.1=null h.2=c", "h=[1,null,2]":
         run(f"kv patch gap.properties {words}", 1, "gap")
     same(run("kv get gap.properties"), text)
     run("kv patch gap.properties r.1=null", says='r[1].id: "y" -> (not set)')
@@ -103,6 +105,9 @@ def test_surprising_result_is_reported():
         ("say.properties", "h[0]=a", "h=c", 'h: (list) -> "c"\nh[0]: "a" -> (not set)'),
         ("say.properties", "a=1", "page[404]=x", "do not start at 0"),
         ("say.properties", "c[0]=ok\nc[404]=x", "c[500]=y", "have a gap"),
+        ("say.properties", "c[0]=ok", "c[137]=killed", "have a gap"),
+        ("say.properties", "r[0].l[0]=1", "r.0.l.2=1", "have a gap"),
+        ("say.properties", "a=1", "n=[1,null,2]", "have a gap"),
         ("say.properties", "c=a,b", 'c=[1]', "stored as text"),
         ("say.json", '{"A": {"B": {}}}', "A:B:C.D=1", "not at its colons"),
         ("say.yml", "a: 1", "b.c=null", "b: (new) -> {}"),
@@ -110,12 +115,32 @@ def test_surprising_result_is_reported():
         ("say.env", "A=pa$word", "A=new$pass", "now literal"),
         ("say.env", "A=1", "A=a&b", "--env-file"),
         ("say.env", "A=1", "A=${B}", "python-dotenv"),
+        ("say.env", "A=1", "A='dir\\'", "backslash escapes"),
         ("say.env", "A=1", "2FA=on", "begins with a digit"),
         ("say.env", "A=~/a", "A=~/a&b", "does not expand"),
         ("say.env", "A=/a", "A=/a:~/b", "does not expand"),
     ]:
         put(key, text)
         run(f"kv patch {key} {words}", says=says)
+
+
+def test_shell_reads_random_passwords_exactly():
+    chance = random.Random(1)
+    parts = [*"aZ7'\"\\$ #!&;(){}~*=é\n", "$HOME", "${HOME}", "$(echo ran)", "`echo ran`"]
+    names = [f"P{number}" for number in range(400)]
+    put("random.env", "".join(name + chance.choice(["=old\n", "='old'\n", '="old"\n']) for name in names))
+    for _ in range(3):
+        wanted = {name: "".join(chance.choices(parts, k=chance.randint(1, 6))) for name in names}
+        for name, text in wanted.items():
+            # A backtick needs single quotes.
+            if "'" in text or "\\\\" in text or text.endswith("\\"):
+                wanted[name] = text.replace("`", "")
+        write("random.json", json.dumps(wanted))
+        run("kv patch random.env @random.json")
+        same(json.loads(run("kv get random.env --pointer ''")), wanted)
+        script = run("kv get random.env") + "printf '%s\\0' " + " ".join(f'"${name}"' for name in names)
+        read = subprocess.run(["sh", "-ec", script], capture_output=True, text=True, check=True).stdout
+        same(dict(zip(names, read.split("\0"))), wanted)
 
 
 def test_server_and_command_choose_the_same_document():
