@@ -12,7 +12,7 @@ import unittest
 from pathlib import Path
 from unittest import mock
 
-from document import Document
+from document import Document, integers
 from harness.cases import cases_in, check, run_cases
 from harness.cluster import Cluster
 from tour import Tour
@@ -22,6 +22,16 @@ DOCUMENT = HERE.parents[1] / "openapi.yaml"
 OFFLINE = {"REDOCLY_TELEMETRY": "off", "REDOCLY_SUPPRESS_UPDATE_NOTICE": "true", "DO_NOT_TRACK": "1"}
 # A repair succeeds only for a member that has diverged. The other membership changes have the same response.
 UNREACHED = {"clusterMembersRepair"}
+# The integers that always fit into 31 bits: those with a limit, and counts of objects that are in memory.
+SMALL_INTEGERS = set("""
+    Port ServicePort ExposedPort DNSPort GRPCPort GRPCTLSPort Passing Warning SuccessBeforePassing
+    FailuresBeforeWarning FailuresBeforeCritical OutputMaxSize status Status Line Column Document document
+    limit Step OpIndex MaxKeySize MaxValueSize MaxTxnOps X-Raftkv-App-Env-Layers Retry-After share_per_mille
+    busy_per_mille feature_level ProtocolMin ProtocolMax ProtocolCur DelegateMin DelegateMax DelegateCur
+    failure_tolerance FailureTolerance OptimisticFailureTolerance Failovers trusted_cas_count catch_up_rounds
+    Instances Healthy Critical Restarting Rejecting Outdated Running Chosen Ready Failures Count Serving
+    Failing Behind Switching Nodes Services ServiceInstances Checked Examined Omitted Changed Skipped
+    KeptAppVersionsCount""".split())
 
 
 def run(directory, *command, **variables):
@@ -58,6 +68,17 @@ def test_document_suits_generators(_):
         if any("additionalProperties" in part and "properties" not in part
                for part in map(document.resolve, schema.get("anyOf", []) + schema.get("oneOf", []))):
             problems.append(f"{name}: Java does not compile with a map as an alternative")
+    check(not problems, "\n".join(problems))
+
+
+def test_integers_fit_their_types(_):
+    """Generators use 32 bits for every format except int64. Only the flags of a key may exceed int64."""
+    problems = []
+    for name, schema in integers(Document(DOCUMENT).root):
+        is_wide = schema.get("format") == "int64"
+        largest = schema.get("maximum", 0 if is_wide or name in SMALL_INTEGERS else 2 ** 63 - 1)
+        if largest >= 2 ** (63 if is_wide else 31):
+            problems.append(f"{name} can exceed its type: use `format: int64`, or add it to SMALL_INTEGERS")
     check(not problems, "\n".join(problems))
 
 

@@ -1,10 +1,25 @@
 """Validates responses against openapi.yaml. Unlike a client, it rejects fields that are not declared."""
 import json
 import re
+from collections.abc import Iterator
+from typing import Any
 
 import yaml
 from jsonschema import Draft7Validator
 from jsonschema.exceptions import best_match
+
+
+def integers(item: Any, name: str = "") -> Iterator[tuple[str, dict[str, Any]]]:
+    """Yields each integer schema with the name of its field, parameter or header."""
+    if isinstance(item, list):
+        for part in item:
+            yield from integers(part, name)
+    elif isinstance(item, dict):
+        if item.get("type") == "integer":
+            yield name, item
+        for key, part in item.items():
+            is_keyword = key in ("schema", "items", "anyOf", "additionalProperties")
+            yield from integers(part, name if is_keyword else key)
 
 
 class Document:
