@@ -82,6 +82,15 @@ def test_integers_fit_their_types(_):
     check(not problems, "\n".join(problems))
 
 
+def test_swagger_ui_requests_succeed(build):
+    document = Document(DOCUMENT)
+    with Cluster(build / "raftkvd", 1) as cluster:
+        for method in ("put", "patch", "get", "delete"):
+            target, headers, body = document.prefilled_request(method, "/v1/kv/{key}")
+            response = cluster.nodes[0].request(method.upper(), target, body, headers=headers)
+            check(response.status == 200 and response.body != b"false", f"{method} {target}: {response}")
+
+
 def test_generated_client_works(build):
     tools = install_tools(build)
     shutil.copyfile(HERE / "client.ts", tools / "client.ts")

@@ -3,6 +3,7 @@ import json
 import re
 from collections.abc import Iterator
 from typing import Any
+from urllib.parse import quote, urlencode
 
 import yaml
 from jsonschema import Draft7Validator
@@ -56,6 +57,23 @@ class Document:
         """Returns None for an unknown path or method."""
         methods = next((methods for pattern, methods in self.paths if pattern.fullmatch(path)), {})
         return methods.get(method.lower())
+
+    def prefilled_request(self, method: str, path: str) -> tuple[str, dict[str, str], str | None]:
+        """The target, headers and body of "Try it out". Swagger UI fills in every example and default, also
+        of optional parameters. It selects the first media type, and leaves a file upload empty."""
+        operation, body = self.root["paths"][path][method], None
+        values: dict[str, dict[str, str]] = {"path": {}, "query": {}, "header": {}}
+        for parameter in map(self.resolve, operation["parameters"]):
+            schema = self.resolve(parameter["schema"])
+            candidates = [*(each["value"] for each in parameter.get("examples", {}).values()),
+                          parameter.get("example"), schema.get("example"), schema.get("default")]
+            if (value := next((each for each in candidates if each is not None), None)) is not None:
+                values[parameter["in"]][parameter["name"]] = str(value)
+        for name, media in list(operation.get("requestBody", {}).get("content", {}).items())[:1]:
+            values["header"]["Content-Type"] = name
+            body = None if media["schema"].get("format") == "binary" else json.dumps(media["example"])
+        path = path.format(**{name: quote(value, safe="") for name, value in values["path"].items()})
+        return f"{path}?{urlencode(values['query'])}", values["header"], body
 
     def json_operations(self):
         """The IDs of the operations that return JSON when they succeed."""
