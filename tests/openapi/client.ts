@@ -24,7 +24,7 @@ async function deleteKeys() {
   const keys = async () => (await api.kvGet({ path: { key: "app" }, query: { keys: true } })).data;
   await api.txn({ body: ["app", "app/a", "apple"].map((Key) => ({ KV: { Verb: "set", Key } })), throwOnError });
 
-  // @ts-expect-error The server would treat recurse=false as recurse.
+  // @ts-expect-error Most flags, and this one until 0.7.0, treat false as true.
   ({ recurse: false }) satisfies api.KvDeleteData["query"];
 
   await api.kvDelete({ path: { key: "app" } });
