@@ -44,7 +44,6 @@ stage_frameworks() {
     as_one_test quietly traffic.log make -s check-traffic
     make_reporting check-frameworks
     make_reporting check-calling
-    make_reporting check-generators
 }
 
 stage_containers() {

@@ -326,6 +326,10 @@ stage_registry() {
     gcc_build all && make_reporting check-registry RUNS=10 SEED=501
 }
 
+stage_generators() {
+    gcc_build all && make_reporting check-generators
+}
+
 stage_slow-hardware() {
     gcc_build all || return 1
     make_reporting check-slow-hardware

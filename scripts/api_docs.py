@@ -33,7 +33,8 @@ PREAMBLE = """\
 # HTTP API reference
 
 This reference is generated from the OpenAPI document [openapi.yaml](openapi.yaml), from which you can also
-generate a client. A body is JSON unless it is marked as text or has another media type.
+[generate a client](docs/guides/generating-a-client.md).
+A body is JSON unless it is marked as text or has another media type.
 Fields in **bold** are required in requests and always present in responses.
 [Keys over HTTP](docs/guides/keys-over-http.md) is a tutorial."""
 SAMPLES_SETUP = """\

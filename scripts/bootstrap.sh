@@ -1,11 +1,12 @@
 #!/bin/sh
-# bootstrap.sh [build|test|site|asan|clients|bench|ci] -- installs the packages needed to build and test on Debian 12 or 13.
+# bootstrap.sh [build|test|site|asan|clients|generators|bench|ci] -- installs the packages needed to build and test on Debian 12 or 13.
 # Returns at once if none is missing. Servers that it installs are not started, now or at the next boot.
 #   build     only what the build and scripts/simulate_cluster.sh need
 #   test      only what scripts/check.sh needs without --all
 #   site      only MkDocs and what else make site needs
 #   asan      also clang and its sanitizers, for scripts/asan.sh
 #   clients   also the third-party programs that make check-clients and make check-openapi run
+#   generators  also Java, Maven, npm and venv, for make check-generators
 #   bench     also etcd, unbound, valgrind and the load generators
 #   ci        also the clients, MkDocs, ccache, clang, Go, pip and the linters
 set -eu
@@ -27,8 +28,11 @@ ci='ccache xz-utils zsh fish clang-tidy flake8 mypy eslint node-v8-compile-cache
 clients='knot-dnsutils dnsmasq-base gunicorn haproxy nginx patroni python3-gevent python3-jsonschema
     python3-prometheus-client python3-venv redis-server uwsgi-core uwsgi-plugin-python3'
 bench='etcd-client etcd-server golang-go golang-etcd-server-dev unbound dnsperf wrk valgrind nftables'
-# The client tests need npm. Use an existing installation if there is one.
-command -v npm >/dev/null || clients="$clients nodejs npm"
+generators='python3-jsonschema python3-venv'
+# These tests need npm, Java and Maven. Use an existing installation if there is one.
+command -v npm >/dev/null || clients="$clients nodejs npm" generators="$generators nodejs npm"
+command -v javac >/dev/null || generators="$generators default-jdk-headless"
+command -v mvn >/dev/null || generators="$generators maven"
 
 command -v dpkg-query >/dev/null || {
     echo "bootstrap.sh: not Debian; docs/operations/manual-setup.md lists the packages to install" >&2
@@ -42,9 +46,10 @@ test) missing=$(packages_missing $build $test) ;;
 site) missing=$(packages_missing $site) ;;
 asan) missing=$(packages_missing $build $check $asan) ;;
 clients) missing=$(packages_missing $build $check $clients) ;;
+generators) missing=$(packages_missing $build $check $generators) ;;
 bench) missing=$(packages_missing $build $check $bench) ;;
 ci) missing=$(packages_missing $build $check $asan $clients $site $ci) ;;
-*) die "usage: bootstrap.sh [build|test|site|asan|clients|bench|ci]" ;;
+*) die "usage: bootstrap.sh [build|test|site|asan|clients|generators|bench|ci]" ;;
 esac
 [ -n "$missing" ] || exit 0
 

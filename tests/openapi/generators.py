@@ -1,65 +1,146 @@
 #!/usr/bin/python3
-"""generators.py BUILD_DIRECTORY [WORD] -- generates clients from openapi.yaml with default options.
+"""generators.py BUILD_DIRECTORY [WORD] -- generates clients, and runs the programs in generators/.
 
-Each client must compile, and put, get, delete and register. The generators are downloaded."""
+Each program takes a node's URL, and does the same everyday work. It writes app/db.json and a neighbor, reads
+the key, replaces it with CAS, patches it, waits with its index, lists the folder, copies the key in a
+transaction, and deletes it. It then takes a lock, registers a service, passes its TTL, and looks it up."""
+import functools
+import json
+import os
 import shutil
+import subprocess
 import sys
+import unittest
 from pathlib import Path
 
 from check import DOCUMENT, HERE, run
-from harness.cases import cases_in, run_cases, same
+from harness.cases import cases_in, check, run_cases, same
 from harness.cluster import Cluster
 
 MAVEN = ["mvn", "--quiet", "--batch-mode"]
-OPENAPI_GENERATOR = "org.openapitools:openapi-generator-cli:7.14.0"
-OAPI_CODEGEN = "github.com/oapi-codegen/oapi-codegen/v2/cmd/oapi-codegen@v2.5.0"
-OAPI_RUNTIME = "github.com/oapi-codegen/runtime@v1.1.2"
-NPM_PACKAGES = ["openapi-typescript@7.10.1", "openapi-fetch@0.15.0", "typescript@5.9.3",
-                "@types/node@20.19.43"]
+# docs/guides/generating-a-client.md names these versions.
+OPENAPI_GENERATOR = "org.openapitools:openapi-generator-cli:7.27.0"
+OAPI_CODEGEN = "github.com/oapi-codegen/oapi-codegen/v2/cmd/oapi-codegen@v2.9.0"
+OAPI_RUNTIME = "github.com/oapi-codegen/runtime@v1.10.1"
+GO_MINOR_VERSION = 26  # what that oapi-codegen needs
+NPM_INSTALL = ["npm", "install", "--prefix", ".", "--ignore-scripts", "--no-audit", "typescript@5.9.3",
+               "@types/node@20.19.43"]
+TSC = ["node_modules/.bin/tsc", "--strict", "--target", "es2022", "--module", "node16"]
 
 
-def project(build, source):
-    directory = build / "tests/openapi/generated" / Path(source).suffix[1:]
+def project(build: Path, source: str) -> Path:
+    directory = build / "tests/openapi/generated" / source.replace("/", "-").replace(".", "-")
     shutil.rmtree(directory, ignore_errors=True)
     directory.mkdir(parents=True)
     shutil.copy(HERE / "generators" / source, directory)
     return directory
 
 
-def use_client(build, directory, *command):
-    """The client writes app/a, copies it to app/b by reading it, deletes app/a, and registers web."""
-    with Cluster(build / "raftkvd", 1) as cluster:
-        node = cluster.nodes[0]
-        run(directory, *command, f"http://{node.client}")
-        same(node.json("/v1/kv/app/?recurse&object"), {"b": "blue"})
-        same([each["ServicePort"] for each in node.json("/v1/catalog/service/web")], [8080])
-        same([each["Type"] for each in node.json("/v1/health/checks/web")], ["ttl"])
+def openapi_generator(directory: Path, language: str, *options: str) -> None:
+    jar = directory.parent / f"openapi-generator-cli-{OPENAPI_GENERATOR.split(':')[2]}.jar"
+    if not jar.exists():
+        run(jar.parent, *MAVEN, "dependency:copy", f"-Dartifact={OPENAPI_GENERATOR}", "-DoutputDirectory=.")
+    run(directory, "java", "-XX:TieredStopAtLevel=1", "-jar", jar, "generate", "-g", language, "-i", DOCUMENT,
+        "-o", "client", *options)
 
 
-def test_java(build):
+@functools.cache
+def recent_go(build: Path) -> str:
+    """Debian's Go, which CI puts first on PATH, is too old for the generators."""
+    prefix = build / "tests/openapi/generated/toolchain"
+    for folder in [*os.get_exec_path(), str(prefix / "bin")]:
+        if go := shutil.which("go", path=folder):
+            if int(subprocess.check_output([go, "version"]).split(b".")[1].split()[0]) >= GO_MINOR_VERSION:
+                return go
+    if not shutil.which("micromamba"):
+        raise unittest.SkipTest(f"needs Go 1.{GO_MINOR_VERSION}, or micromamba to install it")
+    run(build, "micromamba", "create", "-y", "-p", prefix, "--override-channels", "-c", "conda-forge",
+        f"go-nocgo=1.{GO_MINOR_VERSION}")
+    return str(prefix / "bin/go")
+
+
+def go_build(go: str, directory: Path) -> None:
+    for command in (["mod", "tidy"], ["vet", "."], ["build", "-o", "story", "."]):
+        run(directory, go, *command)
+
+
+def recover(build: Path, cluster: Cluster) -> None:
+    node = cluster.nodes[0]
+    node.stop()
+    report = json.loads(subprocess.check_output([build / "raftkv", "inspect", "--data-dir", node.data_dir]))
+    run(build, build / "raftkv", "recover", "--data-dir", node.data_dir,
+        "--cluster-id", report["configuration"]["cluster_id"])
+    node.flags = ["--join", node.peer]
+    cluster.start()
+
+
+def use_client(build: Path, directory: Path, *command: str) -> None:
+    for is_recovered in (False, True):
+        with Cluster(build / "raftkvd", 1) as cluster:
+            if is_recovered:
+                recover(build, cluster)
+            node = cluster.nodes[0]
+            run(directory, *command, f"http://{node.client}")
+            same(node.json("/v1/kv/app/?recurse&object"),
+                 {"copy": '{"pool":30}', "db.json.old": "old", "lock": "mine"})
+            lock = node.json("/v1/kv/app/lock")[0]
+            check("Session" in lock, "app/lock is not locked")
+            same(lock["ModifyIndex"] > 2 ** 32, is_recovered, "whether the index exceeds 32 bits")
+            same([(each["Type"], each["Status"]) for each in node.json("/v1/health/checks/web")],
+                 [("ttl", "passing")])
+
+
+def test_openapi_generator_python(build: Path) -> None:
+    directory = project(build, "story.py")
+    openapi_generator(directory, "python")
+    run(directory, sys.executable, "-m", "venv", "venv")
+    run(directory, "venv/bin/pip", "install", "--quiet", "--no-compile", "./client")
+    use_client(build, directory, "venv/bin/python", "story.py")
+
+
+def test_openapi_generator_go(build: Path) -> None:
+    directory, go = project(build, "openapi-generator/main.go"), recent_go(build)
+    # The constructor of Member would have the same name as the type NewMember.
+    openapi_generator(directory, "go", "--model-name-mappings", "NewMember=MemberToAdd")
+    run(directory, go, "mod", "init", "example")
+    run(directory, go, "mod", "edit", "-replace", "github.com/GIT_USER_ID/GIT_REPO_ID=./client")
+    go_build(go, directory)
+    use_client(build, directory, "./story")
+
+
+def test_openapi_generator_java(build: Path) -> None:
     directory = project(build, "Main.java")
-    run(directory, *MAVEN, "dependency:copy", f"-Dartifact={OPENAPI_GENERATOR}", "-DoutputDirectory=.",
-        "-Dmdep.stripVersion")
-    run(directory, "java", "-jar", "openapi-generator-cli.jar", "generate", "-g", "java", "-i", DOCUMENT)
-    run(directory, *MAVEN, "compile", "dependency:copy-dependencies")
-    use_client(build, directory, "java", "-cp", "target/classes:target/dependency/*", "Main.java")
+    openapi_generator(directory, "java")
+    run(directory / "client", *MAVEN, "dependency:copy-dependencies")
+    classes = "classes:client/target/dependency/*"
+    run(directory, "javac", "-J-XX:TieredStopAtLevel=1", "-encoding", "UTF-8", "-parameters", "-d", "classes",
+        "-cp", classes, "Main.java", *directory.glob("client/src/main/**/*.java"))
+    use_client(build, directory, "java", "-ea", "-cp", classes, "Main")
 
 
-def test_go(build):
-    directory = project(build, "main.go")
+def test_openapi_generator_typescript(build: Path) -> None:
+    directory = project(build, "fetch.ts")
+    openapi_generator(directory, "typescript-fetch")
+    run(directory, *NPM_INSTALL)
+    run(directory, *TSC, "fetch.ts")
+    use_client(build, directory, "node", "fetch.js")
+
+
+def test_oapi_codegen(build: Path) -> None:
+    directory, go = project(build, "oapi-codegen/main.go"), recent_go(build)
     (directory / "api").mkdir()
-    run(directory, "go", "mod", "init", "example")
-    run(directory, "go", "run", OAPI_CODEGEN, "-package", "api", "-o", "api/api.go", DOCUMENT)
-    run(directory, "go", "get", OAPI_RUNTIME)
-    run(directory, "go", "mod", "tidy")
-    use_client(build, directory, "go", "run", ".")
+    run(directory, go, "mod", "init", "example")
+    run(directory, go, "run", OAPI_CODEGEN, "-package", "api", "-o", "api/api.go", DOCUMENT)
+    run(directory, go, "get", OAPI_RUNTIME)
+    go_build(go, directory)
+    use_client(build, directory, "./story")
 
 
-def test_typescript(build):
+def test_openapi_typescript(build: Path) -> None:
     directory = project(build, "main.mts")
-    run(directory, "npm", "install", "--prefix", ".", "--ignore-scripts", "--no-audit", *NPM_PACKAGES)
+    run(directory, *NPM_INSTALL, "openapi-typescript@7.13.0", "openapi-fetch@0.17.0")
     run(directory, "node_modules/.bin/openapi-typescript", DOCUMENT, "-o", "api.ts")
-    run(directory, "node_modules/.bin/tsc", "--strict", "--module", "node16", "main.mts")
+    run(directory, *TSC, "main.mts")
     use_client(build, directory, "node", "main.mjs")
 
 
