@@ -36,12 +36,12 @@ def project(build: Path, source: str) -> Path:
     return directory
 
 
-def openapi_generator(directory: Path, language: str, *options: str) -> None:
+def openapi_generator(directory: Path, language: str) -> None:
     jar = directory.parent / f"openapi-generator-cli-{OPENAPI_GENERATOR.split(':')[2]}.jar"
     if not jar.exists():
         run(jar.parent, *MAVEN, "dependency:copy", f"-Dartifact={OPENAPI_GENERATOR}", "-DoutputDirectory=.")
     run(directory, "java", "-XX:TieredStopAtLevel=1", "-jar", jar, "generate", "-g", language, "-i", DOCUMENT,
-        "-o", "client", *options)
+        "-o", "client")
 
 
 @functools.cache
@@ -100,8 +100,7 @@ def test_openapi_generator_python(build: Path) -> None:
 
 def test_openapi_generator_go(build: Path) -> None:
     directory, go = project(build, "openapi-generator/main.go"), recent_go(build)
-    # The constructor of Member would have the same name as the type NewMember.
-    openapi_generator(directory, "go", "--model-name-mappings", "NewMember=MemberToAdd")
+    openapi_generator(directory, "go")
     run(directory, go, "mod", "init", "example")
     run(directory, go, "mod", "edit", "-replace", "github.com/GIT_USER_ID/GIT_REPO_ID=./client")
     go_build(go, directory)
