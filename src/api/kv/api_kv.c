@@ -207,12 +207,9 @@ static enum api_action prefix_delete_begin(struct api_call *call, struct http_re
     const struct sm_command command = {.type = SM_COMMAND_KV_DELETE_PREFIX,
                                        .delete_prefix = {.prefix = request_key(call)}};
 
-    if (call->key.size > 0 && request_key(call).size == 0) { /* it is not said that all are meant */
-        return answer_text(
-            response, 400,
-            "Keys cannot begin with a slash; to select all keys, use an empty prefix");
-    }
-    return validator_propose(call, &command, command.delete_prefix.prefix.size, response);
+    return history_scope_check(call, response)
+               ? validator_propose(call, &command, command.delete_prefix.prefix.size, response)
+               : API_RESPOND;
 }
 
 /* Whether the request's key, taken as a folder, contains a key that the caller may read. */

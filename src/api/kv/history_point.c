@@ -1,11 +1,14 @@
 #include "api/kv/history_point.h"
 
+#include <string.h>
+
 #include <inttypes.h>
 
 #include "api/access.h"
 #include "api/answer.h"
 #include "api/kv/api_kv.h"
 #include "api/request.h"
+#include "api/router.h"
 #include "api/timestamp.h"
 #include "base/clock.h"
 #include "base/text/parse.h"
@@ -22,10 +25,28 @@ struct sm_versions_scope history_scope(const struct api_call *call)
         .key = request_key(call), .is_prefix = call->parameters.recurse || call->parameters.keys};
 }
 
+/* Unknown parameters are ignored, so a write with ?recurse&prefix=app/ would affect every key. */
+static bool has_prefix_in_query(const struct api_call *call)
+{
+    for (uint32_t i = 0; i < call->fields_count && call->route->method != HTTP_GET; i++) {
+        const char *name = call->fields[i].name;
+        if (*call->fields[i].value != '\0' &&
+            (strcmp(name, "prefix") == 0 || strcmp(name, "key") == 0 ||
+             strcmp(name, "path") == 0)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool history_scope_check(const struct api_call *call, struct http_response *response)
 {
     const struct sm_versions_scope scope = history_scope(call);
 
+    if (call->key.size == 0 && has_prefix_in_query(call)) {
+        answer_text(response, 400, "The key or prefix belongs in the path, not in a parameter");
+        return false;
+    }
     if (scope.key.size > 0 || (scope.is_prefix && call->key.size == 0)) {
         return true;
     }

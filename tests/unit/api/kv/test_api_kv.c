@@ -167,6 +167,20 @@ START_TEST(false_recurse_deletes_one_key)
 }
 END_TEST
 
+START_TEST(prefix_in_a_parameter_does_not_empty_the_store)
+{
+    put("/v1/kv/a/1", "1");
+    put("/v1/kv/b", "2");
+    ck_assert_uint_eq(send_text("DELETE", "/v1/kv/?recurse&prefix=a/", "")->status, 400);
+    ck_assert_uint_eq(send_text("DELETE", "/v1/kv/?key=a/&recurse", "")->status, 400);
+    expect("GET", "/v1/kv/?keys&prefix=a/", "", 200, "[\"a/1\",\"b\"]");
+    expect("DELETE", "/v1/kv/a/?recurse&prefix=a/", "", 200, "true");
+    expect("GET", "/v1/kv/?keys", "", 200, "[\"b\"]");
+    expect("DELETE", "/v1/kv/?recurse&prefix=", "", 200, "true");
+    expect("GET", "/v1/kv/?keys", "", 200, "[]");
+}
+END_TEST
+
 START_TEST(false_recurse_does_not_conflict_with_cas)
 {
     put("/v1/kv/db", "1");
@@ -548,6 +562,7 @@ TEST_SUITE(api_kv)
     tcase_add_test(tcase, case_16_delete_of_nothing_is_true);
     tcase_add_test(tcase, case_17_delete_recurse_takes_the_prefix);
     tcase_add_loop_test(tcase, false_recurse_deletes_one_key, 0, 5);
+    tcase_add_test(tcase, prefix_in_a_parameter_does_not_empty_the_store);
     tcase_add_test(tcase, false_recurse_does_not_conflict_with_cas);
     tcase_add_test(tcase, case_18_flags_hold_64_bits_and_fall_back_to_zero);
     tcase_add_test(tcase, case_19_bad_numbers_are_500_with_the_text_of_go);
