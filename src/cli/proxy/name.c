@@ -39,12 +39,15 @@ enum proxy_name_step proxy_name_judge(struct proxy_name *name, const char *notes
         return PROXY_NAME_REMOVE;
     }
     name->taken_ms = name->taken_ms != 0 ? name->taken_ms : now_ms;
+    name->held_ms = now_ms;
     return PROXY_NAME_YIELD;
 }
 
-bool proxy_name_gain(struct proxy_name *name, uint64_t now_ms)
+/* Time without contact shows nothing about the holder, so it does not count. */
+bool proxy_name_gain(struct proxy_name *name)
 {
-    const bool is_successor = name->taken_ms != 0 && now_ms <= name->taken_ms + SUCCESSION_MS;
+    const bool is_successor =
+        name->taken_ms != 0 && name->held_ms <= name->taken_ms + SUCCESSION_MS;
 
     name->taken_ms = 0;
     return is_successor;

@@ -26,6 +26,7 @@ struct proxy_name {
     char sent[PROXY_NOTES_SIZE];
     uint64_t fresh_ms; /* of the last call with `is_fresh` */
     uint64_t taken_ms; /* since when another machine has had the name, or 0 */
+    uint64_t held_ms;  /* when it was last seen to have it */
 };
 
 /* `notes` is "" if there is no check, and `place` is "LOCAL via SOURCE, ". `is_fresh` is true for the first call, and after a
@@ -34,7 +35,7 @@ enum proxy_name_step proxy_name_judge(struct proxy_name *name, const char *notes
                                       bool is_fresh, uint64_t now_ms);
 
 /* Call when the machine has got the name. Returns whether its last holder was already dead when this proxy first saw it. */
-bool proxy_name_gain(struct proxy_name *name, uint64_t now_ms);
+bool proxy_name_gain(struct proxy_name *name);
 
 /* The addresses by which the proxy notices a move. An unknown one is "". */
 struct proxy_addresses {

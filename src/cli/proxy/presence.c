@@ -63,8 +63,7 @@ static void name_yield(struct proxy_presence *presence, const char *notes,
 }
 
 /* A proxy whose token may not register the check uses a free name too. */
-static void name_use(struct proxy_presence *presence, const struct proxy_addresses *addresses,
-                     uint64_t now_ms)
+static void name_use(struct proxy_presence *presence, const struct proxy_addresses *addresses)
 {
     struct proxy *proxy = presence->proxy;
 
@@ -72,8 +71,7 @@ static void name_use(struct proxy_presence *presence, const struct proxy_address
         cli_note(proxy->cli, "the name %s is free again", proxy->name);
     }
     if (proxy->store.is_by_address || !presence->has_verdict) {
-        proxy_reconcile_name_gained(&proxy->store, proxy_name_gain(&proxy->identity, now_ms),
-                                    rk_wall_ms());
+        proxy_reconcile_name_gained(&proxy->store, proxy_name_gain(&proxy->identity), rk_wall_ms());
     }
     if (presence->has_claimed) {
         cli_note(proxy->cli, "this machine is %s", proxy->name);
@@ -115,14 +113,14 @@ static void check_judge(struct proxy_presence *presence, const struct proxy_answ
         name_yield(presence, notes, &addresses, now_ms);
     } else if (step == PROXY_NAME_CLAIM &&
                (now_ms < presence->claim_due_ms || presence->has_claimed)) {
-        name_use(presence, &addresses, now_ms);
+        name_use(presence, &addresses);
     } else {
         const bool is_back = !store->is_by_address && strcmp(store->source, source) == 0;
         step_send(presence, step, proxy_name_is_elsewhere(&addresses) ? host : NULL, is_back);
     }
     if (store->holds_name) {
         presence->read_due_ms = now_ms + READ_MS;
-        name_use(presence, &addresses, now_ms);
+        name_use(presence, &addresses);
     }
     presence->epoch = step != PROXY_NAME_REMOVE ? store->epoch : presence->epoch;
     json_decref(checks);

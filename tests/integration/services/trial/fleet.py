@@ -238,10 +238,15 @@ class Fleet(Model):
 
     def cut(self, label):
         self.machines[label].disconnect()
+        if self.booted.get(self.machines[label]) == self.burst:
+            self.interrupted.add(self.machines[label])
 
     def reconnect(self, label):
         """A machine that returns still writes to the host of its name, which a clone may have taken."""
         self.machines[label].connect()
+        if self.machines[label] in self.interrupted:  # it has yet to take over its name
+            self.interrupted.remove(self.machines[label])
+            self.touch(self.on(self.machines[label]))
         for other in self.machines.values():
             if other.name == self.machines[label].name and other.label != label:
                 self.touch(self.on(other))

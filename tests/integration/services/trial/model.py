@@ -72,6 +72,7 @@ class Model:
         self.drains = {}  # by (host, ID or None); the value None means that either state is right
         self.burst, self.backups = 1, {}  # for each burst, the drains at its start
         self.booted = {}  # the burst of each machine's last boot from a used disk
+        self.interrupted = set()  # machines that were cut off in the burst of that boot, and still are
 
     def current(self, program):
         return [each for each in self.instances if each.program is program][-len(SERVICES[program.kind]):]
@@ -175,6 +176,11 @@ class Model:
         for key, is_drained in self.drains.items():
             if is_drained != self.backups[burst].get(key, False) and not (is_drained and key in stored):
                 self.drains[key] = None
+        # Maintenance in the backup stays on the name, whichever machine gets that now.
+        for old, new in itertools.permutations(self.machines.values(), 2):
+            for (host, id), state in self.backups[burst].items():
+                if old.name == new.name and host == old.label and state is not False:
+                    self.drains[new.label, id] = self.drains.get((new.label, id)) or None
 
     def settled(self):
         for each in self.instances:

@@ -78,12 +78,14 @@ START_TEST(successor_is_who_never_saw_the_other_renew)
 {
     struct proxy_name name = name_new();
 
-    ck_assert(!proxy_name_gain(&name, 1000));
+    ck_assert(!proxy_name_gain(&name));
     for (uint64_t last_ms = 15000; last_ms <= 60000; last_ms += 45000) {
         ck_assert_int_eq(proxy_name_judge(&name, THERE "b", HERE, false, 1000), PROXY_NAME_YIELD);
         ck_assert_int_eq(proxy_name_judge(&name, THERE "b", HERE, false, last_ms),
                          PROXY_NAME_YIELD);
-        ck_assert(proxy_name_gain(&name, last_ms + 3000) == (last_ms == 15000));
+        ck_assert(proxy_name_judge(&name, "", HERE, false, 90000) ==
+                  PROXY_NAME_CLAIM); /* after a cut */
+        ck_assert(proxy_name_gain(&name) == (last_ms == 15000));
     }
 }
 END_TEST
