@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 #include "api/duration_hints.h"
 #include "api/request.h"
@@ -141,14 +142,33 @@ static void add_about(struct api_call *call, enum api_parameter parameter, const
     warning_add(call, text);
 }
 
+/* A misspelled `false` extends a delete, an erasure or a revert to the whole prefix. */
+static bool recurse_is_doubtful(const struct api_call *call, const char *value)
+{
+    static const char *const yes[] = {"", "1", "t", "true", "y", "yes", "on"};
+    bool is_doubtful = call->route->method != HTTP_GET || call->parameters.to != NULL;
+
+    for (size_t i = 0; i < RK_COUNT_OF(yes); i++) {
+        is_doubtful = is_doubtful && strcasecmp(value, yes[i]) != 0;
+    }
+    return is_doubtful;
+}
+
 static void check_value(struct api_call *call, enum api_parameter parameter, const char *value,
                         bool is_repeated)
 {
     const bool is_list = call->route->method == HTTP_GET &&
                          (parameter == API_PARAMETER_tag || parameter == API_PARAMETER_node_meta);
     const bool is_off = parameter == API_PARAMETER_recurse && !call->parameters.recurse;
+    const struct rk_bytes key = request_key(call);
 
-    if (!is_off && parameter_is_false_flag(parameter, value)) {
+    /* The delete of a key has its own warning, which depends on the keys that exist. */
+    if (is_off && key.size > 0 && key.data[key.size - 1] == '/' &&
+        strcmp(call->route->path, "/v1/kv/") != 0) {
+        add_about(call, parameter, "is false, so the keys below this folder are not affected");
+    }
+    if (!is_off && (parameter_is_false_flag(parameter, value) ||
+                    (parameter == API_PARAMETER_recurse && recurse_is_doubtful(call, value)))) {
         add_about(call, parameter, "is a flag, so it is enabled whatever its value");
     } else if (is_repeated && !is_list && strcmp(value, request_parameter(call, parameter)) != 0) {
         add_about(call, parameter, "is repeated, and only its first value is used");
