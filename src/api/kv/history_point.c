@@ -30,7 +30,7 @@ static bool has_prefix_in_query(const struct api_call *call)
 {
     for (uint32_t i = 0; i < call->fields_count && call->route->method != HTTP_GET; i++) {
         const char *name = call->fields[i].name;
-        if (*call->fields[i].value != '\0' &&
+        if (request_strip_slashes(rk_bytes_of(call->fields[i].value)).size > 0 &&
             (strcmp(name, "prefix") == 0 || strcmp(name, "key") == 0 ||
              strcmp(name, "path") == 0)) {
             return true;

@@ -177,6 +177,7 @@ START_TEST(prefix_in_a_parameter_does_not_empty_the_store)
     expect("DELETE", "/v1/kv/a/?recurse&prefix=a/", "", 200, "true");
     expect("GET", "/v1/kv/?keys", "", 200, "[\"b\"]");
     expect("DELETE", "/v1/kv/?recurse&prefix=", "", 200, "true");
+    expect("DELETE", "/v1/kv/?recurse&prefix=/", "", 200, "true");
     expect("GET", "/v1/kv/?keys", "", 200, "[]");
 }
 END_TEST
