@@ -115,26 +115,43 @@ void field_hints_explain(const struct api_call *call, const struct rk_json_usage
     }
 }
 
+const char *const field_hints_parts[] = {"service", "serviceid", "servicename", "svcid",
+                                         "check",   "checkid",   "checkname",   NULL};
+
+bool field_hints_is_like(struct rk_bytes name, const char *const *names)
+{
+    char letters[LETTERS_SIZE];
+
+    letters_of(name, letters);
+    while (*names != NULL && rk_typed_distance(letters, *names) > 1) {
+        names++;
+    }
+    return *names != NULL;
+}
+
 struct likeness {
     const char *const *names;
+    bool needs_path;
     bool is_found;
 };
 
 static bool compare(void *context, const struct rk_json_unused *field)
 {
     struct likeness *search = context;
-    char letters[LETTERS_SIZE];
+    const struct rk_bytes text = field->value.text;
+    /* A slash may be escaped. The closing quote ends the span. */
+    const bool is_path = field->value.kind == RK_JSON_TEXT &&
+                         strspn((const char *)text.data + 1, "/\\") < text.size - 2;
 
-    letters_of(field->name, letters);
-    for (size_t i = 0; field->value.kind != RK_JSON_BOOL && search->names[i] != NULL; i++) {
-        search->is_found |= rk_typed_distance(letters, search->names[i]) <= 1;
-    }
+    search->is_found = (search->needs_path ? is_path : field->value.kind != RK_JSON_BOOL) &&
+                       field_hints_is_like(field->name, search->names);
     return !search->is_found;
 }
 
-bool field_hints_has_like(const struct rk_json_value *object, const char *const *names)
+bool field_hints_has_like(const struct rk_json_value *object, const char *const *names,
+                          bool needs_path)
 {
-    struct likeness search = {.names = names};
+    struct likeness search = {.names = names, .needs_path = needs_path};
     struct rk_json_usage usage = {.marks = NULL};
     struct rk_json_value copy = *object;
 

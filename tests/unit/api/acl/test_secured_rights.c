@@ -330,8 +330,10 @@ END_TEST
 START_TEST(misnamed_deregistration_reveals_no_node)
 {
     const struct uuid secret = secured_token(WRITE("service", "web"));
-    const char *body = "{'Node':'host','ID':'web'}";
+    const char *body = _i == 0 ? "{'Node':'host','ID':'web'}" : "{'Node':'host','Name':'probe'}";
 
+    secured_expect(ROOT_SECRET, "PUT catalog/register",
+                   "{'Node':'host','Address':'h','Check':{'Name':'probe'}}", 200, "true");
     secured_expect(secret.text, "PUT catalog/deregister", body, 403, "lacks permission");
     secured_expect(ROOT_SECRET, "PUT catalog/deregister", body, 400, "use ServiceID");
 }
@@ -654,7 +656,7 @@ TEST_SUITE(secured_rights)
     tcase_add_test(tcase, recursive_write_needs_a_prefix_rule);
     tcase_add_test(tcase, denied_node_cannot_be_created_by_registering_a_service);
     tcase_add_loop_test(tcase, reserved_check_ids_need_the_right_to_their_owner, 0, 3);
-    tcase_add_test(tcase, misnamed_deregistration_reveals_no_node);
+    tcase_add_loop_test(tcase, misnamed_deregistration_reveals_no_node, 0, 2);
     tcase_add_test(tcase, service_on_a_member_needs_no_right_to_its_node);
     tcase_add_loop_test(tcase, displacement_needs_the_right_to_the_failed_instance, 0, 2);
     tcase_add_loop_test(tcase, displacement_respects_a_denial_in_another_case, 0, 2);

@@ -284,36 +284,90 @@ END_TEST
 static const struct {
     const char *fields;
     bool is_refused;
+    const char *query;
 } removals[] = {
-    {"\"ID\":\"web\"", true},
-    {"\"id\":\"gone\",\"ServiceID\":\"\"", true},
-    {"\"ID\":7", true},
-    {"\"ID\":\"50e4a748-2192-161a-0510-9bf59fe950b5\"", true},
-    {"\"SerivceID\":\"web\"", true},
-    {"\"Service\":{\"ID\":\"web\"}", true},
-    {"\"check-ids\":[\"c\"]", true},
-    {"\"ServiceID\":\"\",\"service_id\":\"web\"", true},
-    {"\"ID\":\"" OWN_ID "\"", false},
-    {"\"ID\":\"40E4A748-2192-161A-0510-9BF59FE950B5\"", false},
-    {"\"ID\":\"n\"", false},
-    {"\"ID\":\"\",\"ServiceID\":\"\",\"Service\":{\"ID\":\"\"},\"Checks\":[]", false},
+    {"\"ID\":\"web\"", true, ""},
+    {"\"id\":\"gone\",\"ServiceID\":\"\"", true, ""},
+    {"\"ID\":12", true, ""},
+    {"\"ID\":\"50e4a748-2192-161a-0510-9bf59fe950b5\"", true, ""},
+    {"\"SerivceID\":\"web\"", true, ""},
+    {"\"Service\":{\"ID\":\"web\"}", true, ""},
+    {"\"check-ids\":[\"c\"]", true, ""},
+    {"\"ServiceID\":\"\",\"service_id\":\"web\"", true, ""},
+    {"\"ID\":\"" OWN_ID "\"", false, ""},
+    {"\"ID\":\"40E4A748-2192-161A-0510-9BF59FE950B5\"", false, ""},
+    {"\"ID\":\"n\"", false, ""},
+    {"\"ID\":\"\",\"ServiceID\":\"\",\"Service\":{\"ID\":\"\"},\"Checks\":[]", false, ""},
     {"\"Address\":\"h\",\"ServerID\":\"a\",\"Checked\":true,\"NodeMeta\":{\"service\":\"a\"}",
-     false},
+     false, ""},
+    {"\"Name\":\"web\"", true, ""},
+    {"\"IDs\":[\"gone\",\"web\"]", true, ""},
+    {"\"_id\":\"web\"", true, ""},
+    {"\"Svc\":\"w\\u0065b\"", true, ""},
+    {"\"ServiceInstanceID\":\"web\"", true, ""},
+    {"\"ID\":[\"web\"]", true, ""},
+    {"\"Probe\":\"12\"", true, ""},
+    {"\"InstanceID\":\"web\"", true, ""},
+    {"\"Instance\":{\"ID\":\"web\"}", true, ""},
+    {"\"Address\":\"h\"", true, "?ServiceID=web"},
+    {"\"Address\":\"h\"", true, "?CheckID=gone"},
+    {"\"Address\":\"h\"", true, "?service=web"},
+    {"\"Address\":\"h\"", true, "?name=web"},
+    {"\"InstanceID\":\"i-0abc123\"", false, ""},
+    {"\"Instance\":\"db1:9100\"", false, ""},
+    {"\"ID\":7", false, ""},
+    {"\"Rack\":12,\"NodeMeta\":{\"role\":\"web\"},\"Datacenter\":\"dc1\"", false, ""},
+    {"\"Host\":\"h\",\"Name\":\"n\"", false, ""},
+    {"\"Address\":\"h\"", false, "?ServiceID=&host=h&dc=dc1&check=false&why=old"},
 };
+
+/* Two checks share their IDs with the node's address and its datacenter. */
+static void removable_register(void)
+{
+    catalog("register", "{\"Node\":\"n\",\"ID\":\"" OWN_ID "\",\"Address\":\"h\","
+                        "\"Service\":{\"Service\":\"web\"},"
+                        "\"Checks\":[{\"Name\":\"12\"},{\"Name\":\"h\"},{\"Name\":\"dc1\"}]}");
+}
+
+static void removal_expect(int row, bool is_refused)
+{
+    char target[128];
+    char body[256];
+
+    (void)snprintf(target, sizeof(target), "/v1/catalog/deregister%s", removals[row].query);
+    (void)snprintf(body, sizeof(body), "{\"Node\":\"n\",%s}", removals[row].fields);
+    expect_containing("PUT", target, body, is_refused ? 400 : 200,
+                      is_refused ? "use ServiceID or CheckID" : "true");
+    ck_assert_uint_eq(count_in("/v1/catalog/service/web", "\"ServiceID\""), is_refused);
+}
 
 START_TEST(misnamed_instance_or_check_does_not_remove_the_node)
 {
-    const bool is_refused = removals[_i].is_refused;
-    char body[256];
+    removable_register();
+    removal_expect(_i, removals[_i].is_refused);
+    removal_expect(_i, removals[_i].is_refused);
+}
+END_TEST
 
-    catalog("register", "{\"Node\":\"n\",\"ID\":\"" OWN_ID "\",\"Address\":\"h\","
-                        "\"Service\":{\"Service\":\"web\"}}");
-    (void)snprintf(body, sizeof(body), "{\"Node\":\"n\",%s}", removals[_i].fields);
-    for (int attempt = 0; attempt < 2; attempt++) {
-        expect_containing("PUT", "/v1/catalog/deregister", body, is_refused ? 400 : 200,
-                          is_refused ? "use ServiceID or CheckID" : "true");
-        ck_assert_uint_eq(count_in("/v1/catalog/service/web", "\"ServiceID\""), is_refused);
-    }
+START_TEST(removal_of_a_missing_node_is_never_refused)
+{
+    removal_expect(_i, false);
+}
+END_TEST
+
+START_TEST(name_shared_with_an_instance_is_ambiguous_only_in_id)
+{
+    catalog("register", "{\"Node\":\"n\",\"Address\":\"h\",\"Service\":{\"Service\":\"n\"}}");
+    ck_assert_uint_eq(put("/v1/catalog/deregister", "{\"Node\":\"n\",\"ID\":\"n\"}")->status, 400);
+    catalog("deregister", "{\"Node\":\"n\",\"Name\":\"n\"}");
+}
+END_TEST
+
+START_TEST(own_id_in_a_removal_is_reported_as_ignored)
+{
+    removable_register();
+    expect("PUT", "/v1/catalog/deregister", "{\"Node\":\"n\",\"ID\":\"" OWN_ID "\"}", 200, "true");
+    ck_assert_pstr_eq(header("X-Raftkv-Warning"), "field \"ID\" is ignored");
 }
 END_TEST
 
@@ -566,6 +620,10 @@ TEST_SUITE(api_register)
     tcase_add_test(tcase, what_is_missing_or_wrong_is_said_and_nothing_is_registered);
     tcase_add_loop_test(tcase, misnamed_instance_or_check_does_not_remove_the_node, 0,
                         sizeof(removals) / sizeof(removals[0]));
+    tcase_add_loop_test(tcase, removal_of_a_missing_node_is_never_refused, 0,
+                        sizeof(removals) / sizeof(removals[0]));
+    tcase_add_test(tcase, name_shared_with_an_instance_is_ambiguous_only_in_id);
+    tcase_add_test(tcase, own_id_in_a_removal_is_reported_as_ignored);
     tcase_add_test(tcase, nulls_and_members_that_nobody_knows_say_nothing);
     tcase_add_test(tcase, long_list_is_streamed_whole);
     tcase_add_test(tcase, turn_looks_at_so_many_instances_only_for_the_tags_of_a_service);
