@@ -45,6 +45,22 @@ START_TEST(what_is_set_is_registered_and_yielded)
 }
 END_TEST
 
+#define NODE_BESIDE(verb, more) \
+    "[{\"Node\":{\"Verb\":\"" verb "\",\"Node\":{\"Node\":\"n1\"}," more "}}]"
+
+START_TEST(node_deletion_that_names_an_instance_or_check_is_refused)
+{
+    txn(ALL, 200, "\"Errors\":null");
+    txn(NODE_BESIDE("delete", "\"ServiceID\":\"web\""), 400, "whole node");
+    txn(NODE_BESIDE("delete", "\"Service\":{\"ID\":\"web\"}"), 400, "whole node");
+    txn(NODE_BESIDE("delete-cas", "\"CheckID\":\"c\""), 400, "whole node");
+    txn("[" NODE("delete", ",\"ServiceID\":\"web\"") "]", 400, "whole node");
+    txn(NODE_BESIDE("get", "\"ServiceID\":\"web\""), 200, "\"Node\":\"n1\"");
+    txn(NODE_BESIDE("delete", "\"ServiceID\":\"\",\"Service\":null"), 200, "\"Errors\":null");
+    expect("GET", "/v1/catalog/nodes", "", 200, "[]");
+}
+END_TEST
+
 START_TEST(one_that_fails_undoes_all)
 {
     fails("[" NODE("set", ",\"Address\":\"h\"") ",{\"KV\":{\"Verb\":\"set\",\"Key\":\"k\","
@@ -166,6 +182,7 @@ TEST_SUITE(api_txn_registry)
 {
     tcase_add_checked_fixture(tcase, harness_open, harness_close);
     tcase_add_test(tcase, what_is_set_is_registered_and_yielded);
+    tcase_add_test(tcase, node_deletion_that_names_an_instance_or_check_is_refused);
     tcase_add_test(tcase, one_that_fails_undoes_all);
     tcase_add_test(tcase, index_must_be_the_one_that_was_seen);
     tcase_add_test(tcase, each_operation_finds_what_those_before_it_made);
