@@ -283,9 +283,12 @@ const char *env_quote(struct rk_buf *out, struct rk_bytes value, struct rk_bytes
             return "the new value needs an escape, which the readers of .env files interpret "
                    "differently";
         }
-        (void)value_write(out, value, '"', before, false);
-        patch_warn(listener, "a value needs backslash escapes, which a shell removes, but "
-                             "python-dotenv and dotenv for Node.js can misread");
+        /* The old value's notation is ignored, because a shell does not read \n as a line break. */
+        (void)value_write(out, value, '"', (struct scan){0}, false);
+        if (out->size - start > value.size + strlen("\"\"")) {
+            patch_warn(listener, "a value needs backslash escapes, which a shell removes, but "
+                                 "python-dotenv and dotenv for Node.js can misread");
+        }
     }
     if (out->size > start && ((before.quote == 0 && out->size - start > value.size) ||
                               (memchr(out->data + start, '\n', out->size - start) != NULL &&

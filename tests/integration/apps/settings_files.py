@@ -143,6 +143,15 @@ def test_shell_reads_random_passwords_exactly():
         same(dict(zip(names, read.split("\0"))), wanted)
 
 
+def test_shell_reads_a_line_break_among_escapes():
+    for old, wanted in [(r"C:\\new", "it's\n$x"), (r"x\ny", "it's\n$x"), (r"C:\\new", "it's\nx")]:
+        put("lines.env", f'A="{old}"\n')
+        write("lines.json", json.dumps({"A": wanted}))
+        run("kv patch lines.env @lines.json", says="several lines")
+        script = run("kv get lines.env") + 'printf %s "$A"'
+        same(subprocess.check_output(["sh", "-ec", script], text=True), wanted)
+
+
 def test_server_and_command_choose_the_same_document():
     text = "spring.config.activate.on-profile: dev\nd: {a: 1}\n---\nb: 2\n---\nd: {c: 3}\n---\nd: {e: 4}\n"
     write("choice.json", '{"d": {"k": 5}, "m": 6}')
