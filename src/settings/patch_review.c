@@ -172,27 +172,45 @@ static struct rk_buf maps_collect(const struct rk_buf *all)
     return maps;
 }
 
+/* Returns an item 0 for each name that has lost an item. */
+static struct rk_buf losses_collect(const struct rk_buf *before, const struct rk_buf *after)
+{
+    const struct item *items = (const void *)before->data;
+    struct rk_buf losses;
+
+    rk_buf_init(&losses, SIZE_MAX);
+    for (size_t i = 0; i < before->size / sizeof(*items); i++) {
+        if (!has_item(after, items[i].list, items[i].index)) {
+            rk_buf_append(&losses, &(struct item){.list = items[i].list}, sizeof(*items));
+        }
+    }
+    items_sort(&losses);
+    return losses;
+}
+
 bool patch_opens_gap(const struct document_node *old, const struct document_node *now,
                      struct schema_budget *budget, const struct patch_listener *listener)
 {
     struct rk_buf before = items_collect(old, budget);
     struct rk_buf after = items_collect(now, budget);
     struct rk_buf maps = maps_collect(&before);
+    struct rk_buf losses = losses_collect(&before, &after);
     const struct item *items = (const void *)after.data;
     bool has_gap = false;
     bool is_removal = false; /* from a list: names with an old gap may be a map, like page[404] */
 
     for (size_t i = 0; i < after.size / sizeof(*items); i++) {
-        if (follows_gap(&after, items[i]) && !follows_gap(&before, items[i])) {
-            has_gap = true;
-            is_removal |= has_item(&before, items[i].list, items[i].index - 1) &&
-                          !has_item(&maps, items[i].list, 0);
+        if (follows_gap(&after, items[i])) {
+            const bool has_lost = has_item(&losses, items[i].list, 0);
+            has_gap |= has_lost || !follows_gap(&before, items[i]);
+            is_removal |= has_lost && !has_item(&maps, items[i].list, 0);
         }
     }
     if (has_gap && !is_removal) {
         patch_warn(listener, "the numbers in brackets have a gap or do not start at 0, so Spring "
                              "Boot cannot read them as a list");
     }
+    rk_buf_done(&losses);
     rk_buf_done(&maps);
     rk_buf_done(&before);
     rk_buf_done(&after);

@@ -8,8 +8,8 @@
 void patch_review_names(const struct document_node *old, const struct document_node *now,
                         enum settings_format format, const struct patch_listener *listener);
 
-/* Whether a list in the properties `now` has a gap where `old` has an item. Warns of any other new gap. The answer is meaningless
- * once the budget is exhausted. */
+/* Whether a list in the properties `now` has lost an item of `old` and has a gap. Warns of any other new gap, and of a removal
+ * that leaves an old one. The answer is meaningless once the budget is exhausted. */
 bool patch_opens_gap(const struct document_node *old, const struct document_node *now,
                      struct schema_budget *budget, const struct patch_listener *listener);
 

@@ -91,6 +91,23 @@ def test_list_of_properties_gets_no_gap():
     same(run("kv get gap.properties"), "r[0].id=x\nr[0].l[0]=1\n")
 
 
+def test_addition_does_not_hide_the_gap_of_a_removal():
+    for text, words in [("h[0]=a\nh[1]=b\n", "h.1=null h.3=c"),
+                        ("h[0]=a\nh[1]=b\nh[2]=c\n", "h.1=null h.2=null h.5=n"),
+                        ("h[0]=a\n", "h.0=null h.2=c")]:
+        put("hidden.properties", text)
+        run(f"kv patch hidden.properties {words}", 1, "gap")
+        same(run("kv get hidden.properties"), text)
+    put("hidden.properties", "h[0]=a\nh[1]=b\nc[0]=ok\n")
+    run("kv patch hidden.properties h.1=null c.137=killed", says="have a gap")
+
+
+def test_removal_from_names_with_a_gap_is_reported():
+    for text, words in [("h[0]=a\nh[1]=b\nh[5]=c", "h.1=null"), ("p[404]=a\np[500]=b", "p.404=null")]:
+        put("map.properties", text)
+        run(f"kv patch map.properties {words}", says="have a gap")
+
+
 def test_surprising_result_is_reported():
     for key, text, words, says in [
         ("say.yml", PROFILES, "db.host=k n=1", '1 (document 1)\ndb.host: "h" -> "k" (document 2)'),
