@@ -215,7 +215,7 @@ static enum rk_status set_cluster(const char *text, struct options *options, cha
 static enum rk_status set_networks(const struct options_row *row, const char *text,
                                    struct options *options)
 {
-    struct rk_networks networks;
+    struct rk_networks networks = {0}; /* a reload compares the unused entries too */
 
     if (!rk_networks_parse(text, &networks)) {
         return RK_INVALID;
