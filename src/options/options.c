@@ -5,6 +5,7 @@
 #include <sched.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -170,6 +171,20 @@ static const struct options_peer *self_find(const struct options *options)
     return NULL;
 }
 
+/* A listener on localhost has both loopback addresses, and a proxy's resolver decides which one it comes from. */
+static void trusted_proxies_complete(struct options *options)
+{
+    static const struct rk_network v4 = {{[10] = 0xff, [11] = 0xff, [12] = 127, [15] = 1}, 128};
+    static const struct rk_network v6 = {{[15] = 1}, 128};
+    struct rk_networks *proxies = &options->trusted_proxies;
+    const bool has_v4 = rk_networks_have(proxies, v4.address);
+
+    if (strncasecmp(options->client_listen, "localhost:", strlen("localhost:")) == 0 &&
+        has_v4 != rk_networks_have(proxies, v6.address) && proxies->count < RK_NETWORKS_MAX) {
+        proxies->network[proxies->count++] = has_v4 ? v6 : v4;
+    }
+}
+
 /* Fills in what follows from other keys. */
 static enum rk_status derive(const struct options_loading *loading)
 {
@@ -194,6 +209,7 @@ static enum rk_status derive(const struct options_loading *loading)
         memcpy(options->peer_advertise, self->address, sizeof(options->peer_advertise));
     }
     options_advertise_derive(options);
+    trusted_proxies_complete(options);
     if (self == NULL) {
         memcpy(options->initial_cluster[0].name, options->node_id, sizeof(options->node_id));
         memcpy(options->initial_cluster[0].address, options->peer_advertise,

@@ -94,7 +94,8 @@ static const struct options_row rows[] = {
      .help = "Up to 32 IP addresses or networks of reverse proxies in front of this node. When a "
              "service is registered through such a proxy, the node takes the client's address from "
              "`X-Forwarded-For`. The node uses the last address in that header that is not a "
-             "trusted proxy."},
+             "trusted proxy. If `client-listen` is on `localhost`, a list of up to 31 entries that "
+             "covers one of 127.0.0.1 and ::1 also covers the other."},
     {.key = "allowed-origins",
      .kind = OPTIONS_ORIGINS,
      .value = "",

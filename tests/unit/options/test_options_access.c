@@ -1,4 +1,4 @@
-/* Settings for access control: allowed-origins, allowed-hosts, dns-recursors and dns-token-file. */
+/* Settings for access control: allowed-origins, allowed-hosts, trusted-proxies, dns-recursors and dns-token-file. */
 #include <string.h>
 
 #include "options/options.h"
@@ -36,6 +36,36 @@ START_TEST(allowed_origins_and_hosts_are_validated)
     expect_refusal("--allowed-origins", "http://a.test/ui", "not a list of origins");
     expect_refusal("--allowed-hosts", "a.test:80", "without ports");
     expect_refusal("--allowed-hosts", "a.test,*", "2047 bytes");
+}
+END_TEST
+
+static void expect_proxies(const char *listen, const char *proxies, const char *trusted)
+{
+    struct rk_networks expected = {0};
+
+    ck_assert_int_eq(check(listen, proxies), RK_OK);
+    ck_assert(rk_networks_parse(trusted, &expected));
+    ck_assert_mem_eq(&options.trusted_proxies, &expected, sizeof(expected));
+}
+
+START_TEST(proxy_on_localhost_is_trusted_at_both_loopback_addresses)
+{
+    const char *localhost = "--client-listen=localhost:85";
+
+    expect_proxies(localhost, "--trusted-proxies=::1", "::1,127.0.0.1");
+    expect_proxies("--client-listen=LocalHost:85", "--trusted-proxies=127.0.0.0/8",
+                   "127.0.0.0/8,::1");
+    expect_proxies(localhost, "--trusted-proxies=::1,127.0.0.1", "::1,127.0.0.1");
+    expect_proxies(localhost, "--trusted-proxies=127.0.0.2", "127.0.0.2");
+    expect_proxies("--client-listen=[::]:85", "--trusted-proxies=::1", "::1");
+}
+END_TEST
+
+START_TEST(full_list_of_proxies_stays_as_it_is)
+{
+#define EIGHT "::1,::2,::3,::4,::5,::6,::7,::8"
+#define FULL  EIGHT "," EIGHT "," EIGHT "," EIGHT
+    expect_proxies("--client-listen=localhost:85", "--trusted-proxies=" FULL, FULL);
 }
 END_TEST
 
@@ -91,6 +121,8 @@ END_TEST
 TEST_SUITE(options_access)
 {
     tcase_add_test(tcase, dns_recursors_are_ip_addresses_with_optional_ports);
+    tcase_add_test(tcase, proxy_on_localhost_is_trusted_at_both_loopback_addresses);
+    tcase_add_test(tcase, full_list_of_proxies_stays_as_it_is);
     tcase_add_test(tcase, allowed_origins_and_hosts_are_validated);
     tcase_add_loop_test(tcase, dns_token_file_must_hold_one_secret, 0, 5);
     tcase_add_test(tcase, dns_token_may_be_any_printable_secret);
