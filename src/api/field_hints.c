@@ -140,8 +140,9 @@ static bool compare(void *context, const struct rk_json_unused *field)
     struct likeness *search = context;
     const struct rk_bytes text = field->value.text;
     /* A slash may be escaped. The closing quote ends the span. */
-    const bool is_path = field->value.kind == RK_JSON_TEXT &&
-                         strspn((const char *)text.data + 1, "/\\") < text.size - 2;
+    const bool is_path = field->value.kind == RK_JSON_ARRAY ||
+                         (field->value.kind == RK_JSON_TEXT &&
+                          strspn((const char *)text.data + 1, "/\\") < text.size - 2);
 
     search->is_found = (search->needs_path ? is_path : field->value.kind != RK_JSON_BOOL) &&
                        field_hints_is_like(field->name, search->names);

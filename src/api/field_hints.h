@@ -15,7 +15,7 @@ extern const char *const field_hints_parts[]; /* names for an instance or a chec
 
 /* Whether `name` is within one typo of one of `names`, which are in lower case and end with NULL. */
 bool field_hints_is_like(struct rk_bytes name, const char *const *names);
-/* Whether `object` has such a field, neither empty nor a boolean. With `needs_path`, it must be a string of more than slashes. */
+/* Whether `object` has such a field, neither empty nor a boolean. With `needs_path`, it must be an array, or a string of more than slashes. */
 bool field_hints_has_like(const struct rk_json_value *object, const char *const *names,
                           bool needs_path);
 

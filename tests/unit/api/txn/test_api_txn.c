@@ -257,6 +257,8 @@ START_TEST(misnamed_prefix_does_not_empty_the_store)
                       400, "Key is missing");
     expect_containing("PUT", "/v1/txn", "[{\"KV\":{\"Verb\":\"delete-tree\",\"Kye\":\"t/\"}}]", 400,
                       "Key is missing");
+    expect_containing("PUT", "/v1/txn", "[{\"KV\":{\"Verb\":\"delete-tree\",\"Keys\":[\"t/\"]}}]",
+                      400, "Key is missing");
     expect("GET", "/v1/kv/?keys", "", 200, "[\"other\"]");
     txn("[{\"KV\":{\"Verb\":\"delete-tree\",\"Prefix\":\"\",\"Note\":\"all\"}}]", 200,
         "{\"Results\":[],\"Errors\":null}");
