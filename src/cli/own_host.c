@@ -160,6 +160,7 @@ const char *own_host_choose(struct call *call, const char *name, const char *id,
             return NULL;
         }
         uses_address = has_item(call_json(call), address, id);
+        memcpy(call->response.source, address, sizeof(address)); /* these routes do not report it */
     }
     /* Without the header, members take the address for the name of a proxy there, which behind NAT is another machine's. */
     uses_address = uses_address || is_taken;

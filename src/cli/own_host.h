@@ -17,7 +17,8 @@ RK_MUST_USE bool own_host_name(struct call *call, const char **ret);
 
 /* Returns the machine's address if `name`, that of its proxy, is given up, or if the host of the address has the instance or
  * check `id`. "" stands for any ID, and NULL for none. Otherwise returns `name`. The next call overwrites the address.
- * Until then, all requests tell the members that the address stands for no name. */
+ * Until then, all requests tell the members that the address stands for no name. In either case, the machine's address is
+ * left in call->response.source. */
 const char *own_host_choose(struct call *call, const char *name, const char *id, bool is_check);
 
 #endif

@@ -58,7 +58,7 @@ static void address_follow(struct heartbeat *heartbeat)
     }
 }
 
-/* An instance under the machine's address stays there when the proxy gets its name, unless that name is drained. */
+/* An instance under the machine's address stays there when the proxy gets its name, unless that name is drained or the proxy moves it. */
 static void name_follow(struct heartbeat *heartbeat)
 {
     struct instance *instance = &heartbeat->instance;
@@ -71,8 +71,8 @@ static void name_follow(struct heartbeat *heartbeat)
     heartbeat->name_due_ms = rk_boottime_ms() + NAME_POLL_MS;
     if (instance_locate(instance) && had_name != (strcmp(instance->node, name) == 0)) {
         cli_note(heartbeat->child->cli, "%s the name %s, so %s moves to node %s",
-                 had_name ? "another machine has" : "this machine is drained under", name,
-                 instance->id, instance->node);
+                 had_name ? "another machine has" : "this machine has", name, instance->id,
+                 instance->node);
         heartbeat->due_ms = 0;
     }
 }

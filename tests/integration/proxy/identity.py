@@ -201,6 +201,30 @@ def test_a_clone_stays_offered_when_its_drained_original_has_gone() -> None:
         same(world.offered(), [])
 
 
+def test_a_run_keeps_the_instance_that_its_proxy_has_moved_to_the_name() -> None:
+    with World() as world, open(f"{world.folder}/run.log", "w") as log:
+        original = Machine(world, 20, "original").start()
+        original.register("a")
+        clone = Machine(world, 21, "clone").start()
+        Path(world.folder, "proxy.env").write_text(f"PROXY_PORT={clone.proxy.client.split(':')[1]}\n")
+        variables = os.environ | {"RAFTKV_ADDR": f"http://{clone.proxy.client}", "RAFTKV_PROXY_NODE": "m",
+                                  "RAFTKV_CLIENT_ENV": f"{world.folder}/client.env"}
+        Path(variables["RAFTKV_CLIENT_ENV"]).write_text("RAFTKV_ADDR=10.0.0.1:8500\nRAFTKV_CA=/dev/null\n")
+        words = [RAFTKV, *"service run web --id b --port 0 --ttl 3s -- sleep 600".split()]
+        run = world.enter_context(clone.run(lambda: subprocess.Popen(words, env=variables, stderr=log)))
+        world.callback(run.terminate)
+        world.wait_for("a on m at 10.0.0.20", "b on 10.0.0.21 at 10.0.0.21")
+        original.proxy.kill()
+        world.put("agent/check/deregister/_raftkv_proxy?node=m")
+        world.wait_for("b on m at 10.0.0.21")
+
+        def created() -> int:
+            return world.node.json("/v1/catalog/node/m")["Services"].get("b", {}).get("CreateIndex")
+        index = created()
+        wait_for("the run to follow", lambda: "moves to node m" in Path(log.name).read_text())
+        same(created(), index)
+
+
 def test_a_machine_that_loses_its_name_is_offered_under_its_address() -> None:
     with World() as world:
         first = Machine(world, 20, "first").start()
