@@ -105,12 +105,22 @@ void proxy_registrations_done(struct proxy *proxy)
 
 /* --- the clients' writes --- */
 
+/* A command can learn the machine's new address before the proxy does. */
+static bool is_own_address(const struct proxy *proxy, const char *node)
+{
+    uint8_t ip[RK_IP_SIZE];
+
+    return strcmp(node, proxy->address) == 0 ||
+           (proxy->store.is_by_address && rk_ip_parse(node, strlen(node), ip) &&
+            port_wait_is_here(node));
+}
+
 static bool changes_machine(const struct proxy *proxy, const struct proxy_request *request)
 {
     const char *node = request->node;
 
     return proxy->name != NULL && request->takes_node && !request->is_ttl_update &&
-           (node == NULL || strcmp(node, proxy->address) == 0 ||
+           (node == NULL || is_own_address(proxy, node) ||
             (strcmp(node, proxy->name) == 0 && !proxy->store.is_by_address));
 }
 

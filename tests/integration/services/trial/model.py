@@ -72,6 +72,7 @@ class Model:
         self.drains = {}  # by (host, ID or None); the value None means that either state is right
         self.burst, self.backups = 1, {}  # for each burst, the drains at its start
         self.booted = {}  # the burst of each machine's last boot from a used disk
+        self.unrepaired = set()  # the keys of drains that a restore has undone, until a proxy has had time
         self.interrupted = set()  # machines that were cut off in the burst of that boot, and still are
 
     def current(self, program):
@@ -149,8 +150,8 @@ class Model:
         for each in self.on(machine):
             each.is_lost |= each.is_returning
             each.is_stored &= each.program.is_foreign
-        if self.shares_name(machine):
-            self.drains |= {key: None for key in self.drains if key[0] == machine.label}
+        lost = self.drains if self.shares_name(machine) else self.unrepaired
+        self.drains |= {key: None for key in lost if key[0] == machine.label}
 
     def succeeded(self):
         """Maintenance belongs to the name. A clone whose original goes soon after the clone's boot cannot be
@@ -174,8 +175,9 @@ class Model:
             if max(each.touched, each.edited) >= burst or self.shares_name(each.program.machine):
                 each.touched = self.burst
         for key, is_drained in self.drains.items():
-            if is_drained != self.backups[burst].get(key, False) and not (is_drained and key in stored):
-                self.drains[key] = None
+            if is_drained != self.backups[burst].get(key, False):
+                self.drains[key] = True if is_drained and key in stored else None
+                self.unrepaired.add(key)
         # Maintenance in the backup stays on the name, whichever machine gets that now.
         for old, new in itertools.permutations(self.machines.values(), 2):
             for (host, id), state in self.backups[burst].items():
@@ -186,4 +188,6 @@ class Model:
         for each in self.instances:
             if each.program.owner.is_online:
                 each.is_returning, each.has_responded = False, not each.is_lost
+        offline = {label for label, machine in self.machines.items() if not machine.is_online}
+        self.unrepaired = {key for key in self.unrepaired if key[0] in offline}
         self.burst += 1
