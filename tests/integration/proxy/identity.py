@@ -210,7 +210,7 @@ def test_a_run_keeps_the_instance_that_its_proxy_has_moved_to_the_name() -> None
         variables = os.environ | {"RAFTKV_ADDR": f"http://{clone.proxy.client}", "RAFTKV_PROXY_NODE": "m",
                                   "RAFTKV_CLIENT_ENV": f"{world.folder}/client.env"}
         Path(variables["RAFTKV_CLIENT_ENV"]).write_text("RAFTKV_ADDR=10.0.0.1:8500\nRAFTKV_CA=/dev/null\n")
-        words = [RAFTKV, *"service run web --id b --port 0 --ttl 3s -- sleep 600".split()]
+        words = [RAFTKV, *"service run web --id b --port 0 --ttl 3s -- tail -f /dev/null".split()]
         run = world.enter_context(clone.run(lambda: subprocess.Popen(words, env=variables, stderr=log)))
         world.callback(run.terminate)
         world.wait_for("a on m at 10.0.0.20", "b on 10.0.0.21 at 10.0.0.21")

@@ -137,7 +137,9 @@ class Fleet(Model):
         program = self.programs[label, port]
         for each in self.current(program):
             may_fail = each.is_lost or each.is_returning or not each.is_registered
-            may_fail |= len(each.addresses) > 1 and self.shares_name(program.machine)  # still on the old host
+            # A machine that goes by its address leaves its instances on the old host when it moves.
+            by_address = self.shares_name(program.machine) or self.booted.get(program.machine) == self.burst
+            may_fail |= len(each.addresses) > 1 and by_address
             if program.is_wrapped:
                 program.process.terminate()
                 program.process.wait(30 * DEADLINE_FACTOR)
@@ -167,7 +169,10 @@ class Fleet(Model):
 
     def promote(self, label, port):
         for key, program in self.programs.items():
-            program.role = "primary" if key == (label, port) else "replica"
+            role = "primary" if key == (label, port) else "replica"
+            if role != program.role and program.kind == "database":  # a drain may hide that for now
+                self.touch(self.current(program))
+            program.role = role
             self.role_write(program)
 
     # ---- Events of machines ----
