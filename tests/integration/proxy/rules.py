@@ -113,7 +113,7 @@ def statuses(proxy, requests):
 
 def test_the_proxy_says_that_it_has_not_decided_on_its_name():
     with World() as world:
-        world.respond = lambda seen: (200, "{}", {}) if "agent/self" in seen.path else None
+        world.respond = lambda seen: (200, "{}", {}) if "agent/self" in seen.target else None
         proxy = world.proxy("--node=m")
 
         def pending():
