@@ -263,11 +263,22 @@
     X("kv", "log", 0, 1, ARGS_LIST(ARGS_RECURSE, ARGS_LIMIT, ARGS_SINCE, ARGS_SHOW_SECRETS),       \
       cmd_kv_log, "KEY [--recurse] [--since POINT] [--limit N] [--show-secrets]",                  \
       "Show who changed a key or folder, when and why, newest first.")                             \
-    X("kv", "diff", 0, 1,                                                                          \
-      ARGS_LIST(ARGS_RECURSE, ARGS_SINCE, ARGS_FROM, ARGS_TO, ARGS_SHOW_SECRETS), cmd_kv_diff,     \
-      "KEY [--recurse] [--since POINT | --from POINT] [--to POINT] [--show-secrets]",              \
-      "Show the last change of a key or folder, or its changes between two points, as a unified "  \
-      "diff.")                                                                                     \
+    X("kv", "diff", 0, 2,                                                                          \
+      ARGS_LIST(ARGS_RECURSE, ARGS_SINCE, ARGS_FROM, ARGS_TO, ARGS_EXCLUDE, ARGS_CHECK,            \
+                ARGS_SHOW_SECRETS),                                                                \
+      cmd_kv_compare,                                                                              \
+      "{FIRST SECOND [--exclude PATTERN]... [--check] | KEY [--since POINT | --from POINT] [--to " \
+      "POINT]} [--recurse] [--show-secrets]",                                                      \
+      "Compare two keys or two folders, such as `staging/shop/` and `prod/shop/`. With one name, " \
+      "show its last change, or its changes between two points.")                                  \
+    X("kv", "copy", 2, 2,                                                                          \
+      ARGS_LIST(ARGS_RECURSE, ARGS_DELETE, ARGS_EXCLUDE, ARGS_YES, ARGS_BATCHES, ARGS_STRICT,      \
+                ARGS_EXPOSE_SECRETS, ARGS_MESSAGE, ARGS_OF_DRY_RUN),                               \
+      cmd_kv_copy,                                                                                 \
+      "SOURCE TARGET [--delete] [--exclude PATTERN]... [--strict] [--dry-run | --yes] "            \
+      "[--batches] [--expose-secrets] [-m TEXT]",                                                  \
+      "Copy a key or a folder, such as `staging/shop/` to `prod/shop/`. Show a diff, and write "   \
+      "the differences atomically.")                                                               \
     X("kv", "revert", 1, 1,                                                                        \
       ARGS_LIST(ARGS_RECURSE, ARGS_TO, ARGS_YES, ARGS_DRY_RUN, ARGS_BATCHES, ARGS_MESSAGE,         \
                 ARGS_STRICT),                                                                      \

@@ -98,6 +98,7 @@
            USES(IN("app apply",                                                                    \
                    "Write nothing, and exit with status 3 if the apps differ from the file."),     \
                 IN("status", "Only test whether the contacted node is ready to serve requests."),  \
+                IN("kv diff", "Exit with status 3 if FIRST and SECOND differ."),                   \
                 IN("kv sync",                                                                      \
                    "Write nothing, and exit with status 3 if the keys differ from the files.")))   \
     VALUE(HEALTH_CHECK, "check", "CHECK", LIST, checks,                                            \
@@ -131,7 +132,8 @@
           "higher (default: 10%). With 100%, they never fail a change.")                           \
     VALUE(DEFAULT_TOKEN_FILE, "default-token-file", "FILE", FILE_NAME, default_token_file,         \
           "File with the token for requests that have none. All local users get its rights.")      \
-    SWITCH(DELETE, "delete", "Also delete the keys under PREFIX that have no file.")               \
+    SWITCH(DELETE, "delete", "Also delete the keys under PREFIX that have no file.",               \
+           USES(IN("kv copy", "Also delete the keys that only TARGET has.")))                      \
     VALUE(DESCRIPTION, "description", "TEXT", UTF8, description,                                   \
           "Free-form description of the ACL object.")                                              \
     VALUE(DIR, "dir", "DIR", DIRECTORY, dir, NULL,                                                 \
@@ -166,6 +168,10 @@
           USES(IN("kv sync",                                                                       \
                   "Neither write nor delete the keys that match PATTERN. May be repeated.",        \
                   .placeholder = "PATTERN"),                                                       \
+               IN("kv diff, kv copy",                                                              \
+                  "Leave out the keys that match PATTERN, such as `db/` or `*.url`. May be "       \
+                  "repeated.",                                                                     \
+                  .placeholder = "PATTERN"),                                                       \
                IN("history configure",                                                             \
                   "Erase and stop recording the history of the keys with this prefix. May be "     \
                   "repeated; the list replaces the previous one.")))                               \
@@ -175,6 +181,8 @@
           "Make the token expire after TIME, such as 8h (default: never).")                        \
     SWITCH(EXPLAIN, "explain", "List each setting with its key and the values that it overrides.", \
            .conflicts = ARGS_LIST(ARGS_APP_FORMAT))                                                \
+    SWITCH(EXPOSE_SECRETS, "expose-secrets",                                                       \
+           "Allow a secret value to be copied to a key that is not secret.")                       \
     VALUE(FENCE_ENV, "fence-env", "VARIABLE", VARIABLE, fence_env,                                 \
           "Environment variable that passes the fencing token to the command.",                    \
           .default_value = "RAFTKV_FENCE")                                                         \
@@ -366,7 +374,9 @@
     VALUE(READY_TIMEOUT, "ready-timeout", "TIME", NAME, ready_timeout,                             \
           "Time in which an instance must become healthy with a new version (default: 60s).")      \
     SWITCH(RECURSE, "recurse", "Treat KEY as a prefix and include every key that starts with it.", \
-           USES(IN("kv log, kv diff, kv revert, kv forget",                                        \
+           USES(IN("kv copy",                                                                      \
+                   "Treat both names as folders, even if SOURCE does not end with a slash."),      \
+                IN("kv log, kv diff, kv revert, kv forget",                                        \
                    "Treat KEY as a folder and include every key in it: `app` means `app/`.")))     \
     VALUE(RELOAD_COMMAND, "reload-command", "COMMAND", SHELL_COMMAND, reload_command,              \
           "Shell command that makes the program reload its files, instead of a restart. The "      \
@@ -428,7 +438,7 @@
           "Stop the command with SIGNAL, and its descendants only after it has exited. By "        \
           "default, all of them receive SIGTERM at once.")                                         \
     SWITCH(STRICT, "strict", "Reject a schema with a keyword or format that has no effect.",       \
-           USES(IN("kv sync, kv revert",                                                           \
+           USES(IN("kv sync, kv copy, kv revert",                                                  \
                    "Fail before the first write if the changes would break an app.")))             \
     VALUE(TAG, "tag", "TAG", LIST, tag, "Tag of the instance. May be repeated.",                   \
           USES(IN("service instances, service watch",                                              \

@@ -90,7 +90,8 @@ static void all_print(FILE *file)
                   "unreadable `@FILE`.");
     rk_wrap_entry(file, "3",
                   "`raftkv doctor` could not check everything, "
-                  "`raftkv kv sync --check` or `raftkv app apply --check` found differences, "
+                  "`--check` of `raftkv kv sync`, `kv diff` or `app apply` found differences, "
+                  "the token hid keys from `raftkv kv copy` or from a `kv diff` of two folders, "
                   "`raftkv kv sync --keep-rollbacks` "
                   "or `raftkv kv export --dir` left keys out, `raftkv kv revert` skipped keys that "
                   "were written after its plan, `raftkv schema check` found "

@@ -1,5 +1,7 @@
 /* raftkv kv diff: compares a key or folder at two points in the history. */
 
+#include "cli/history/cmd_kv_diff.h"
+
 #include <string.h>
 
 #include "base/min.h"

@@ -4,7 +4,6 @@
 
 #include "base/equal.h"
 #include "base/heap.h"
-#include "base/net/http_status.h"
 #include "base/text/parse.h"
 #include "cli/kv/kv_file.h"
 #include "cli/kv/kv_write.h"
@@ -206,54 +205,6 @@ static enum cli_exit predict(const struct dry_run *run)
 
 /* -- one key -- */
 
-static bool entry_take(struct dry_run *run, struct rk_bytes body)
-{
-    struct rk_json_value list;
-    struct rk_json_value entry = {.kind = RK_JSON_NULL};
-    struct rk_json_fault fault;
-    struct key_decoder decoder;
-    struct key_record record;
-
-    if (rk_json_read(body, &list, &fault) == RK_OK && list.kind == RK_JSON_ARRAY) {
-        struct rk_json_walk walk;
-        rk_json_walk_begin(&walk, &list);
-        (void)rk_json_walk_element(&walk, &entry);
-    }
-    key_decoder_init(&decoder, (size_t)body.size + 1);
-    bool is_taken = entry.kind == RK_JSON_OBJECT && key_decode(&decoder, entry.text, &record);
-    if (is_taken) {
-        record.key = rk_bytes_of(run->scope);
-        is_taken = key_add(run, &run->live, &record, "");
-    } else {
-        cli_note(run->cli, "the response is not a list of entries");
-    }
-    key_decoder_done(&decoder);
-    return is_taken;
-}
-
-/* Sends the GET of one key, which may be missing. Returns false, with the cause on cli->err, if it cannot be read. */
-static bool key_fetch(struct call *call)
-{
-    const struct client_response *response = &call->response;
-
-    if (call_send(call) || client_is_key_missing(response)) {
-        return true;
-    }
-    (void)call_refused(call);
-    return false;
-}
-
-/* Adds the key to run->live if it exists. */
-static bool key_read(struct dry_run *run)
-{
-    struct call call = call_begin(run->cli, "GET", "/v1/kv/", run->scope);
-    const bool is_read = key_fetch(&call) && (call.response.status == HTTP_STATUS_NOT_FOUND ||
-                                              entry_take(run, rk_buf_bytes(&call.response.body)));
-
-    call_done(&call);
-    return is_read;
-}
-
 enum cli_exit dry_run_put(const struct cli *cli, const struct args *args, struct rk_bytes value)
 {
     struct dry_run run = dry_run_begin(cli, args);
@@ -263,7 +214,8 @@ enum cli_exit dry_run_put(const struct cli *cli, const struct args *args, struct
     if (args->ttl_ms > SM_KEY_TTL_MS_MAX) {
         return cli_fail(cli, CLI_REFUSED, "a TTL is limited to ten years");
     }
-    const bool is_ready = key_read(&run) && key_add(&run, &run.writes, &record, "");
+    const bool is_ready =
+        key_set_fetch_one(&run.live, cli, run.scope) && key_add(&run, &run.writes, &record, "");
     return dry_run_end(&run, is_ready ? predict(&run) : CLI_REFUSED);
 }
 
@@ -336,7 +288,7 @@ static enum cli_exit patch_predict(struct dry_run *run, struct settings_source s
     if (patch->kind != DOCUMENT_OBJECT) {
         return cli_fail(run->cli, CLI_REFUSED, "the patch must be a JSON object");
     }
-    if (!key_read(run)) {
+    if (!key_set_fetch_one(&run->live, run->cli, run->scope)) {
         return CLI_REFUSED;
     }
     if (run->live.count == 0) {
@@ -386,7 +338,8 @@ static bool prefix_read(struct dry_run *run)
 enum cli_exit dry_run_delete(const struct cli *cli, const struct args *args)
 {
     struct dry_run run = dry_run_begin(cli, args);
-    const bool is_ready = run.is_prefix ? prefix_read(&run) : key_read(&run);
+    const bool is_ready =
+        run.is_prefix ? prefix_read(&run) : key_set_fetch_one(&run.live, cli, run.scope);
 
     return dry_run_end(&run, is_ready ? predict(&run) : CLI_REFUSED);
 }

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/heap.h"
+#include "base/text/json_read.h"
 #include "cli/output.h"
 
 enum { FILE_NAME_SIZE_MAX = 255 };
@@ -151,6 +152,56 @@ enum cli_exit key_set_fetch(struct key_set *set, const struct cli *cli, const st
     source->context = NULL;
     key_set_sort(set);
     return result;
+}
+
+bool key_fetch(struct call *call)
+{
+    if (call_send(call) || client_is_key_missing(&call->response)) {
+        return true;
+    }
+    (void)call_refused(call);
+    return false;
+}
+
+static bool entry_take(struct key_set *set, const struct call *call)
+{
+    const struct rk_bytes body = rk_buf_bytes(&call->response.body);
+    struct rk_json_value list;
+    struct rk_json_value entry = {.kind = RK_JSON_NULL};
+    struct rk_json_fault fault;
+    struct key_decoder decoder;
+    struct key_record record;
+
+    if (rk_json_read(body, &list, &fault) == RK_OK && list.kind == RK_JSON_ARRAY) {
+        struct rk_json_walk walk;
+        rk_json_walk_begin(&walk, &list);
+        (void)rk_json_walk_element(&walk, &entry);
+    }
+    key_decoder_init(&decoder, (size_t)body.size + 1);
+    bool is_taken = entry.kind == RK_JSON_OBJECT && key_decode(&decoder, entry.text, &record);
+    if (is_taken) {
+        record.key = rk_bytes_of(call->name);
+        is_taken = key_set_add(set, &record, "");
+    } else {
+        cli_note(call->cli, "the response is not a list of entries");
+    }
+    key_decoder_done(&decoder);
+    return is_taken;
+}
+
+bool key_set_fetch_one(struct key_set *set, const struct cli *cli, const char *key)
+{
+    struct call call = call_begin(cli, "GET", "/v1/kv/", key);
+    const bool is_read =
+        key_fetch(&call) && (client_is_key_missing(&call.response) || entry_take(set, &call));
+
+    call_done(&call);
+    return is_read;
+}
+
+bool key_is_folder(const char *name)
+{
+    return name[0] == '\0' || name[strlen(name) - 1] == '/';
 }
 
 bool key_is_folder_marker(const struct key_record *record)

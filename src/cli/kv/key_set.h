@@ -53,6 +53,14 @@ struct rk_bytes key_parent(struct rk_bytes key);
 enum cli_exit key_set_fetch(struct key_set *set, const struct cli *cli, const struct args *args,
                             struct key_source *source);
 
+/* Adds one key to an empty set, if the key exists. Returns false, with the cause on cli->err, if it cannot be read. */
+bool key_set_fetch_one(struct key_set *set, const struct cli *cli, const char *key);
+/* Sends the GET of one key, which may be missing. Fails in the same way. */
+bool key_fetch(struct call *call);
+
+/* Whether the name is empty or ends with a slash. */
+bool key_is_folder(const char *name);
+
 /* Whether the key only marks a folder: it ends with a slash and has an empty value. */
 bool key_is_folder_marker(const struct key_record *record);
 

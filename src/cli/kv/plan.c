@@ -11,6 +11,15 @@ void plan_done(struct plan *plan)
     rk_heap_free(plan->kept);
 }
 
+void plan_report_origin(const struct cli *cli, const struct key_item *wanted)
+{
+    if (wanted->origin[0] != '\0') {
+        key_report(cli, rk_bytes_of(wanted->origin), "the rejected value comes from this file");
+    } else {
+        key_report(cli, wanted->record.key, "the rejected value comes from this key");
+    }
+}
+
 void plan_print_change(const struct plan_change *change, const struct secrets *secrets, FILE *out)
 {
     struct diff_side before = {.label = rk_bytes_of("/dev/null")};
@@ -41,7 +50,8 @@ void plan_print_summary(const struct plan *plan, FILE *out)
         fprintf(out, "Rolled-back keys that are left alone: %u\n", plan->kept_count);
     }
     if (plan->extras_count > 0) {
-        fprintf(out, "Keys without a file, which --delete would delete: %u\n", plan->extras_count);
+        fprintf(out, "Keys %s, which --delete would delete: %u\n",
+                plan->is_copy ? "that only the target has" : "without a file", plan->extras_count);
     }
 }
 

@@ -26,9 +26,13 @@ struct plan {
     struct plan_change *kept; /* not part of `changes` or of the counts above */
     uint32_t kept_count;
     bool is_adoption; /* the keys keep their values, and only get a new version (sync/hotfix.h) */
+    bool is_copy;     /* each `wanted` is another key, which also supplies the flags */
 };
 
 void plan_done(struct plan *plan);
+
+/* Names on cli->err the file or key that supplied a value which was rejected. */
+void plan_report_origin(const struct cli *cli, const struct key_item *wanted);
 
 /* Prints a diff, which omits the values if the key is secret. */
 void plan_print_change(const struct plan_change *change, const struct secrets *secrets, FILE *out);

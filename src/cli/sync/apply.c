@@ -9,7 +9,9 @@
 #include "cli/classify.h"
 #include "cli/kv/kv_batch.h"
 #include "cli/output.h"
+#include "cli/preview/key_plan.h"
 #include "cli/progress.h"
+#include "cli/schema/precheck.h"
 
 enum {
     TXN_SIZE_MAX = RK_COMMAND_SIZE_MAX - 256,
@@ -24,6 +26,7 @@ struct batch {
     const struct plan_change *changes;
     uint32_t count;
     bool is_adoption;
+    bool is_copy;
 };
 
 static uint32_t size_of(const struct plan_change *change)
@@ -35,7 +38,9 @@ static uint32_t size_of(const struct plan_change *change)
 /* Returns the largest batch from `start` that fits. The server's max-txn-ops may still reject it. */
 static struct batch batch_at(const struct plan *plan, uint32_t start, uint32_t count_max)
 {
-    struct batch batch = {.changes = plan->changes + start, .is_adoption = plan->is_adoption};
+    struct batch batch = {.changes = plan->changes + start,
+                          .is_adoption = plan->is_adoption,
+                          .is_copy = plan->is_copy};
     const uint32_t writes = plan->is_adoption ? 2 : 1; /* for each change */
 
     for (uint32_t size = 0; start + batch.count < plan->count && writes * batch.count < count_max;
@@ -48,7 +53,8 @@ static struct batch batch_at(const struct plan *plan, uint32_t start, uint32_t c
     return batch;
 }
 
-bool apply_is_possible(const struct cli *cli, const struct args *args, const struct plan *plan)
+static bool apply_is_possible(const struct cli *cli, const struct args *args,
+                              const struct plan *plan)
 {
     bool is_possible = true;
     uint64_t size = 0;
@@ -73,6 +79,61 @@ bool apply_is_possible(const struct cli *cli, const struct args *args, const str
     return is_possible;
 }
 
+static bool schemas_check(const struct cli *cli, const struct args *args, const struct plan *plan,
+                          const struct key_set *expanded)
+{
+    /* A single transaction needs no precheck, because the server rejects it as a whole. */
+    const bool validates = args_has(args, ARGS_DRY_RUN, ARGS_BATCHES);
+    struct precheck check;
+
+    if (!validates && expanded->count == 0) {
+        return true;
+    }
+    precheck_begin(&check, cli);
+    for (uint32_t i = 0; i < expanded->count; i++) {
+        const struct key_item *file = &expanded->items[i];
+        if (precheck_wants(&check, file->record.key)) {
+            key_report(
+                cli, rk_bytes_of(file->origin),
+                "warning: with --expand, the file is not validated against its schema as a whole");
+        }
+    }
+    for (uint32_t i = 0; validates && i < plan->count; i++) {
+        const struct plan_change *change = &plan->changes[i];
+        if (change->wanted != NULL && precheck_wants(&check, change->key) &&
+            precheck_rejects(&check, change->key, change->wanted->record.value)) {
+            plan_report_origin(cli, change->wanted);
+        }
+    }
+    return precheck_end(&check);
+}
+
+static bool apps_check(const struct args *args, const struct plan *plan, const char *scope,
+                       struct preview *preview)
+{
+    struct key_plan keys;
+
+    key_plan_init(&keys, scope, key_is_folder(scope));
+    keys.is_transaction = !args_has(args, ARGS_BATCHES);
+    for (uint32_t i = 0; i < plan->count; i++) {
+        const struct key_item *wanted = plan->changes[i].wanted;
+        key_plan_add(&keys, (struct key_change){.key = plan->changes[i].key,
+                                                .value = wanted != NULL ? wanted->record.value
+                                                                        : rk_bytes_of(""),
+                                                .is_deletion = wanted == NULL});
+    }
+    const bool may_go_on = key_plan_check(&keys, args, preview);
+    key_plan_done(&keys);
+    return may_go_on;
+}
+
+bool apply_check(const struct cli *cli, const struct args *args, const struct plan *plan,
+                 const char *scope, const struct key_set *expanded, struct preview *preview)
+{
+    return apply_is_possible(cli, args, plan) && schemas_check(cli, args, plan, expanded) &&
+           apps_check(args, plan, scope, preview);
+}
+
 static void operation_write(struct rk_json *json, const struct plan_change *change,
                             const char *verb, uint64_t flags)
 {
@@ -93,11 +154,13 @@ static void operation_write(struct rk_json *json, const struct plan_change *chan
 }
 
 /* A write that changes neither the value nor the flags leaves no version, so an adoption changes the flags and restores them. */
-static void change_write(struct rk_json *json, const struct plan_change *change, bool is_adoption)
+static void change_write(struct rk_json *json, const struct plan_change *change, struct batch batch)
 {
-    const uint64_t flags = change->live != NULL ? change->live->flags : 0;
+    const struct key_record *flagged =
+        batch.is_copy && change->wanted != NULL ? &change->wanted->record : change->live;
+    const uint64_t flags = flagged != NULL ? flagged->flags : 0;
 
-    if (is_adoption) {
+    if (batch.is_adoption) {
         operation_write(json, change, "cas", flags ^ 1);
         operation_write(json, change, "set", flags);
     } else {
@@ -114,7 +177,7 @@ static bool batch_send(struct batch batch, struct call *call)
     rk_json_init(&json, &body, false);
     rk_json_array_begin(&json);
     for (uint32_t i = 0; i < batch.count; i++) {
-        change_write(&json, &batch.changes[i], batch.is_adoption);
+        change_write(&json, &batch.changes[i], batch);
     }
     rk_json_array_end(&json);
     RK_ASSERT(rk_buf_status(&body) == RK_OK); /* a byte of a key takes at most 7.4 bytes */
@@ -146,8 +209,7 @@ static void origin_report(const struct cli *cli, struct batch batch, const json_
     for (uint32_t i = 0; i < batch.count; i++) {
         const struct plan_change *change = &batch.changes[i];
         if (change->wanted != NULL && rk_bytes_compare(change->key, key) == 0) {
-            key_report(cli, rk_bytes_of(change->wanted->origin),
-                       "the rejected value comes from this file");
+            plan_report_origin(cli, change->wanted);
         }
     }
 }
@@ -199,21 +261,22 @@ static void failure_report(const struct cli *cli, const struct plan *plan, struc
     }
 }
 
-uint32_t apply_plan(const struct cli *cli, const struct args *args, const struct plan *plan)
+struct applied apply_plan(const struct cli *cli, const struct args *args, const struct plan *plan)
 {
     struct call call = call_begin(cli, "PUT", "/v1/txn", NULL);
     struct progress progress;
     uint32_t count_max = RK_TXN_OPS_MAX;
-    uint32_t applied = 0;
+    struct applied applied = {.count = 0};
 
     call.is_paced = true;
-    call.request.header = "X-Raftkv-Sync: true";
+    call.request.header = plan->is_copy ? NULL : "X-Raftkv-Sync: true";
     progress_begin(&progress, cli->err, "writing", "keys", plan->count);
-    while (applied < plan->count) {
-        const struct batch batch = batch_at(plan, applied, count_max);
+    while (applied.count < plan->count) {
+        const struct batch batch = batch_at(plan, applied.count, count_max);
         if (batch_send(batch, &call)) {
-            applied += batch.count;
-            progress_show(&progress, applied);
+            applied.first_index = applied.count == 0 ? call.response.index : applied.first_index;
+            applied.count += batch.count;
+            progress_show(&progress, applied.count);
         } else if ((plan->is_adoption || args_has(args, ARGS_BATCHES)) &&
                    kv_batch_was_too_large(&call.response) && batch.count > 1) {
             count_max = plan->is_adoption ? batch.count : batch.count / 2;

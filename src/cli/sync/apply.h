@@ -1,19 +1,27 @@
-/* apply.h -- writes the plan of a sync with check-and-set transactions.
+/* apply.h -- checks the plan of a sync or a copy, and writes it with check-and-set transactions.
  *
  * Thread: the main one.
  */
 #ifndef RK_CLI_SYNC_APPLY_H
 #define RK_CLI_SYNC_APPLY_H
 
+#include "cli/preview/preview.h"
 #include "cli/sync/plan.h"
 
-/* Returns false, with the cause on cli->err, if the plan changes a locked key, or if no cluster accepts it as
- * one transaction and --batches was not given. */
-bool apply_is_possible(const struct cli *cli, const struct args *args, const struct plan *plan);
+/* Checks the plan against locks, the size of a transaction, schemas and apps, and fills the preview. `scope` is the plan's
+ * folder or its only key. `expanded` has the key that each expanded file would have without --expand. Returns false, with the
+ * cause on cli->err, if nothing may be written. */
+bool apply_check(const struct cli *cli, const struct args *args, const struct plan *plan,
+                 const char *scope, const struct key_set *expanded, struct preview *preview);
+
+struct applied {
+    uint32_t count;       /* of the changes that are known to be applied */
+    uint64_t first_index; /* of the first transaction, or 0 */
+};
 
 /* Applies the changes in one transaction, or with --batches or in an adoption in as many as are needed. A transaction fails if
- * one of its keys was written after the live keys were read. Returns the number of changes that are known to
- * be applied. If that is less than plan->count, the cause is on cli->err. */
-uint32_t apply_plan(const struct cli *cli, const struct args *args, const struct plan *plan);
+ * one of its keys was written after the live keys were read. If fewer than plan->count changes are applied, the cause is on
+ * cli->err. */
+struct applied apply_plan(const struct cli *cli, const struct args *args, const struct plan *plan);
 
 #endif

@@ -1,7 +1,5 @@
 /* raftkv kv sync: makes the keys under a prefix equal to the files of a directory. */
 #include "cli/confirm.h"
-#include "cli/preview/key_plan.h"
-#include "cli/schema/precheck.h"
 #include "cli/sync/apply.h"
 #include "cli/sync/directory_read.h"
 #include "cli/sync/hotfix.h"
@@ -61,59 +59,12 @@ static enum cli_exit live_read(struct sync *sync)
     return result;
 }
 
-static bool schemas_check(const struct sync *sync, const struct plan *plan)
-{
-    const struct cli *cli = sync->cli;
-    /* A single transaction needs no precheck, because the server rejects it as a whole. */
-    const bool validates = args_has(sync->args, ARGS_DRY_RUN, ARGS_BATCHES);
-    struct precheck check;
-
-    if (!validates && sync->expanded.count == 0) {
-        return true;
-    }
-    precheck_begin(&check, cli);
-    for (uint32_t i = 0; i < sync->expanded.count; i++) {
-        const struct key_item *file = &sync->expanded.items[i];
-        if (precheck_wants(&check, file->record.key)) {
-            key_report(
-                cli, rk_bytes_of(file->origin),
-                "warning: with --expand, the file is not validated against its schema as a whole");
-        }
-    }
-    for (uint32_t i = 0; validates && i < plan->count; i++) {
-        const struct key_item *wanted = plan->changes[i].wanted;
-        if (wanted != NULL && precheck_wants(&check, wanted->record.key) &&
-            precheck_rejects(&check, wanted->record.key, wanted->record.value)) {
-            key_report(cli, rk_bytes_of(wanted->origin), "the rejected value comes from this file");
-        }
-    }
-    return precheck_end(&check);
-}
-
-static bool apps_check(const struct sync *sync, const struct plan *plan, struct preview *preview)
-{
-    struct key_plan keys;
-
-    key_plan_init(&keys, sync->folder.text, true);
-    keys.is_transaction = !args_has(sync->args, ARGS_BATCHES);
-    for (uint32_t i = 0; i < plan->count; i++) {
-        const struct key_item *wanted = plan->changes[i].wanted;
-        key_plan_add(&keys, (struct key_change){.key = plan->changes[i].key,
-                                                .value = wanted != NULL ? wanted->record.value
-                                                                        : rk_bytes_of(""),
-                                                .is_deletion = wanted == NULL});
-    }
-    const bool may_go_on = key_plan_check(&keys, sync->args, preview);
-    key_plan_done(&keys);
-    return may_go_on;
-}
-
 static bool hotfixes_adopt(const struct sync *sync, const struct plan *adoptions)
 {
     if (adoptions->count == 0) {
         return true;
     }
-    if (apply_plan(sync->cli, sync->args, adoptions) < adoptions->count) {
+    if (apply_plan(sync->cli, sync->args, adoptions).count < adoptions->count) {
         cli_note(sync->cli, "cannot record that the files contain the hotfixes");
         return false;
     }
@@ -149,8 +100,7 @@ static enum cli_exit plan_run(const struct sync *sync, const struct plan *plan,
     if (args_has(args, ARGS_CHECK)) {
         return CLI_INCOMPLETE;
     }
-    if (!apply_is_possible(cli, args, plan) || !schemas_check(sync, plan) ||
-        !apps_check(sync, plan, preview)) {
+    if (!apply_check(cli, args, plan, sync->folder.text, &sync->expanded, preview)) {
         return CLI_REFUSED;
     }
     if (args_has(args, ARGS_DRY_RUN)) {
@@ -160,7 +110,7 @@ static enum cli_exit plan_run(const struct sync *sync, const struct plan *plan,
         !hotfixes_adopt(sync, &hotfixes->adoptions)) {
         return CLI_REFUSED;
     }
-    *ret_applied = apply_plan(cli, args, plan);
+    *ret_applied = apply_plan(cli, args, plan).count;
     if (*ret_applied < plan->count) {
         return CLI_REFUSED;
     }
@@ -230,13 +180,8 @@ enum cli_exit cmd_kv_sync(struct cli *cli, const struct args *args)
     if (args->words[3][0] == '\0') {
         return cli_fail(cli, CLI_USAGE, "the prefix is empty; to sync the whole store, pass /");
     }
-    const char *negated = exclusions_negated(&sync.exclusions);
-    if (negated != NULL) {
-        key_report(cli, rk_bytes_of(negated),
-                   "--exclude does not support negation; write a literal ! as \\!");
-        return CLI_USAGE;
-    }
-    if (!key_folder_init(&sync.folder, cli, args->words[3])) {
+    if (!exclusions_check(&sync.exclusions, cli) ||
+        !key_folder_init(&sync.folder, cli, args->words[3])) {
         return CLI_USAGE;
     }
     enum cli_exit result = wanted_read(&sync);

@@ -13,16 +13,18 @@ void exclusions_done(struct exclusions *exclusions)
     key_set_done(&exclusions->documents);
 }
 
-const char *exclusions_negated(const struct exclusions *exclusions)
+bool exclusions_check(const struct exclusions *exclusions, const struct cli *cli)
 {
     const struct args_list *patterns = &exclusions->args->excludes;
 
     for (uint32_t i = 0; i < patterns->count; i++) {
         if (patterns->values[i][0] == '!') {
-            return patterns->values[i];
+            key_report(cli, rk_bytes_of(patterns->values[i]),
+                       "--exclude does not support negation; write a literal ! as \\!");
+            return false;
         }
     }
-    return NULL;
+    return true;
 }
 
 static bool skip(const char **text, const char *start)

@@ -1,4 +1,4 @@
-/* exclusions.h -- the files and keys that the --exclude patterns of `raftkv kv sync` select.
+/* exclusions.h -- the files and keys that the --exclude patterns of `kv sync`, `kv diff` and `kv copy` select.
  *
  * As in .gitignore, a pattern that has a slash before its end is relative to the top, any other pattern matches at
  * every depth, and a pattern that matches a folder also matches everything in it. With --expand, a pattern that
@@ -19,8 +19,8 @@ struct exclusions {
     struct key_set documents; /* the keys of the excluded files that --expand would have read */
 };
 
-/* Returns the first pattern that starts with `!`, which is not supported, or NULL. */
-const char *exclusions_negated(const struct exclusions *exclusions);
+/* Returns false, with the cause on cli->err, if a pattern starts with `!`, which is not supported. */
+bool exclusions_check(const struct exclusions *exclusions, const struct cli *cli);
 void exclusions_done(struct exclusions *exclusions);
 
 /* Whether to skip the entry `name`, which is a path below the directory. Sort `documents` after the last call. */

@@ -2,52 +2,21 @@
 
 Each case starts with an empty store and an empty working directory.
 """
-import base64
-import http.client
 import json
 import os
-import select
 import shutil
 import subprocess
 import sys
 from pathlib import Path
 
+from key_commands import DEADLINE_S, Terminal, api, entries, live, run, store
+
 DATA = Path(sys.argv[1])
-DEADLINE_S = 120
 PROFILE = "\n---\nspring.config.activate.on-profile: prod\n"
-
-
-def run(*words: str, status: int = 0, says: str = "", stdin: bytes = b"") -> str:
-    """Runs raftkv, checks its exit status and standard error, and returns its standard output."""
-    done = subprocess.run(["raftkv", *words], input=stdin, capture_output=True, timeout=DEADLINE_S)
-    assert done.returncode == status and says in done.stderr.decode(), done
-    return done.stdout.decode()
 
 
 def sync(*flags: str, status: int = 0, says: str = "") -> str:
     return run("kv", "sync", "conf", "app", *flags, status=status, says=says)
-
-
-def api(method: str, path: str, body: str = "") -> bytes:
-    connection = http.client.HTTPConnection(os.environ["RAFTKV_ADDR"], timeout=DEADLINE_S)
-    connection.request(method, "/v1/" + path, body.encode(), {"X-Consul-Token": os.environ["RAFTKV_TOKEN"]})
-    response = connection.getresponse()
-    assert response.status in (200, 404), (path, response.status, response.read())
-    return response.read()
-
-
-def entries() -> dict[str, dict]:
-    return {entry["Key"]: entry for entry in json.loads(api("GET", "kv/?recurse") or "[]")}
-
-
-def live() -> dict[str, str]:
-    return {key: base64.b64decode(entry["Value"] or "").decode() for key, entry in entries().items()}
-
-
-def store(keys: dict[str, str]) -> None:
-    api("PUT", "txn", json.dumps([
-        {"KV": {"Verb": "set", "Key": key, "Value": base64.b64encode(value.encode()).decode()}}
-        for key, value in keys.items()]))
 
 
 def write(files: dict[str, str], directory: str = "conf") -> None:
@@ -60,31 +29,6 @@ def write(files: dict[str, str], directory: str = "conf") -> None:
 def files_of(directory: str) -> dict[str, str]:
     return {str(path.relative_to(directory)): path.read_bytes().decode()
             for path in Path(directory).rglob("*") if path.is_file()}
-
-
-class Terminal:
-    def __init__(self, *words: str) -> None:
-        self.ours, theirs = os.openpty()
-        self.process = subprocess.Popen(["raftkv", *words], stdin=theirs, stdout=theirs, stderr=theirs)
-        self.text = b""
-        os.close(theirs)
-
-    def shows(self, text: str) -> "Terminal":
-        while text.encode() not in self.text:
-            assert select.select([self.ours], [], [], DEADLINE_S)[0], self.text
-            try:
-                self.text += os.read(self.ours, 65536)
-            except OSError:
-                raise AssertionError(f"no {text!r} in {self.text!r}") from None
-        return self
-
-    def reply(self, line: str) -> "Terminal":
-        os.write(self.ours, line.encode() + b"\n")
-        return self
-
-    def ends(self, status: int) -> None:
-        assert self.process.wait(DEADLINE_S) == status, self.text
-        os.close(self.ours)
 
 
 def only_differences_are_written_in_one_transaction() -> None:
