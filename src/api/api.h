@@ -146,8 +146,8 @@ struct api_call {
     struct rk_buf query;                 /* decoded query string; `fields` point into it */
     uint8_t key_room[API_KEY_ROOM_SIZE]; /* inline storage while `key` is small */
     uint8_t query_room[API_QUERY_ROOM_SIZE];
-    struct http_field
-        fields[RK_QUERY_PARAMETERS_MAX]; /* in query order; a bare name has the value "" */
+    /* In query order; a bare name has the value "". */
+    struct http_field fields[RK_QUERY_PARAMETERS_MAX];
     uint32_t fields_count;
     struct api_parameters parameters; /* parsed from `fields` */
     struct rk_json_usage *body_usage; /* NULL except while the route's `begin` function runs */

@@ -91,9 +91,9 @@ struct node_view {
     uint64_t cluster_time_ms;
     uint64_t time_set_back_age_ms;  /* since a new leader set that back; UINT64_MAX: never */
     uint64_t leader_contact_age_ms; /* 0 on the leader; UINT64_MAX: no contact yet */
-    uint64_t
-        data_age_ms; /* only writes more recent than this can be missing; UINT64_MAX: unknown */
-    bool is_ready;   /* would serve a linearizable read now */
+    /* Only writes more recent than this can be missing; UINT64_MAX: unknown. */
+    uint64_t data_age_ms;
+    bool is_ready;                           /* would serve a linearizable read now */
     char not_ready_reason[NODE_REASON_SIZE]; /* "" when ready */
     bool is_current;                         /* it is ready, or would be with a valid certificate */
     bool is_alive;                           /* no event loop is stalled */

@@ -46,8 +46,8 @@ struct api_route {
     enum sm_topic_kind topic; /* the data that a blocking query watches, unless it is a key */
     enum api_data data;       /* the data on which a cached response depends */
     parameter_set parameters; /* the supported parameters; validated before `begin` */
-    parameter_set
-        ignored; /* those of `parameters` that are validated but have no effect: api/warning.h */
+    /* Those of `parameters` that are validated but have no effect: api/warning.h. */
+    parameter_set ignored;
     parameter_set selectors; /* those of `parameters` that affect only call->variant */
     const char *filter;      /* the fields that ?filter= may use (api/catalog/filter_shapes.h) */
     /* Returns the action that the request needs. If NULL, the action is API_READ. */

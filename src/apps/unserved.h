@@ -20,8 +20,8 @@ struct app_unserved_query {
     const struct sm_app_version *wanted;
     /* A bit for each layer that was merged into `wanted` with its current content, because the former is unknown. */
     uint32_t newer_layers;
-    struct rk_bytes
-        current; /* the document that the keys hold now; empty if they cannot be merged */
+    /* The document that the keys hold now; empty if they cannot be merged. */
+    struct rk_bytes current;
     /* Whether to compare the settings of a key. `key` is valid during the call, and is empty if it is unknown. */
     bool (*selects)(void *context, struct rk_bytes key);
     /* May be called repeatedly for one key. */

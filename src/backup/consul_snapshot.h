@@ -63,8 +63,8 @@ struct consul_other {
  * an object. A status other than RK_OK stops the reader, which returns that status. */
 struct consul_snapshot_visitor {
     void *context;
-    enum rk_status (*on_key)(void *context,
-                             const struct consul_key *key); /* in key order within a namespace */
+    /* In key order within a namespace. */
+    enum rk_status (*on_key)(void *context, const struct consul_key *key);
     enum rk_status (*on_object)(void *context, enum consul_object_kind kind, json_t *object);
     enum rk_status (*on_other)(void *context, const struct consul_other *other);
 };

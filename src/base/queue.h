@@ -32,7 +32,7 @@ uint32_t rk_queue_pop_wait(struct rk_queue *queue, void *items, uint32_t max, ui
 
 /* Returns the eventfd. It is created on first use, so users of rk_queue_pop_wait() do not pay for it. */
 int rk_queue_fd(struct rk_queue *queue);
-uint32_t
-rk_queue_count(const struct rk_queue *queue); /* may be stale; always pop after a wake-up */
+/* May be stale; always pop after a wake-up. */
+uint32_t rk_queue_count(const struct rk_queue *queue);
 
 #endif

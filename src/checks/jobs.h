@@ -80,9 +80,9 @@ struct job *job_list_pop(struct job_list *list); /* NULL if the list is empty */
 void job_list_done(struct job_list *list);
 void jobs_done(struct jobs *jobs);
 
-struct job *jobs_find(const struct jobs *jobs, struct rk_bytes node,
-                      struct rk_bytes id);                          /* or NULL */
-struct job *jobs_find_hash(const struct jobs *jobs, uint64_t hash); /* or NULL */
+/* Both return NULL if there is no such job. */
+struct job *jobs_find(const struct jobs *jobs, struct rk_bytes node, struct rk_bytes id);
+struct job *jobs_find_hash(const struct jobs *jobs, uint64_t hash);
 void jobs_add(struct jobs *jobs, struct job *job);
 /* Removes the job from the table, if present, and frees it if it is waiting. */
 void jobs_remove(struct jobs *jobs, struct job *job);

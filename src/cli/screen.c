@@ -39,8 +39,8 @@ static void enter(struct screen *screen)
         mode.c_cc[VTIME] = 0;
         (void)tcsetattr(screen->keys, TCSANOW, &mode);
     }
-    terminal_control(screen->cli->out,
-                     "\033[?1049h\033[?25l"); /* the alternate screen, no cursor */
+    /* The alternate screen, no cursor. */
+    terminal_control(screen->cli->out, "\033[?1049h\033[?25l");
 }
 
 static void leave(const struct screen *screen)

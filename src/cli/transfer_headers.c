@@ -125,7 +125,7 @@ static void position_take(const char *data, size_t size, struct client_response 
     const char *at = header_value(data, size, "X-Raftkv-At:");
 
     response->has_more = response->has_more || cursor != NULL;
-    while (cursor != NULL && response->cursor != NULL && cursor<data + size && * cursor> ' ') {
+    while (cursor != NULL && response->cursor != NULL && (cursor < data + size) && *cursor > ' ') {
         rk_buf_append_byte(response->cursor, (uint8_t)*cursor++);
     }
     if (at != NULL && *at >= '0' && *at <= '9') {

@@ -8,8 +8,8 @@ enum {
     SOA_EXPIRE_S = 86400,
 };
 
-static const struct rk_bytes asked = {.data = (const uint8_t *)"\xc0\x0c",
-                                      .size = 2}; /* pointer to the queried name */
+/* Pointer to the queried name. */
+static const struct rk_bytes asked = {.data = (const uint8_t *)"\xc0\x0c", .size = 2};
 static const struct rk_bytes apex = {.data = (const uint8_t *)"\6consul", .size = 8};
 
 /* ---- one name ---- */
@@ -56,8 +56,8 @@ static enum dns_code look_up_prepared(struct dns_lookup *lookup, const char *nam
 {
     struct dns_resolver *resolver = lookup->resolver;
     const struct dns_catalog *catalog = resolver->catalog;
-    const enum dns_code missing =
-        name[0] == '_' ? DNS_NO_ERROR : DNS_NO_NAME; /* may be a parent of _NAME._PROTOCOL */
+    /* May be a parent of _NAME._PROTOCOL. */
+    const enum dns_code missing = name[0] == '_' ? DNS_NO_ERROR : DNS_NO_NAME;
     struct dns_prepared prepared;
     const enum dns_code code = catalog->prepared(catalog->context, rk_bytes_of(name), &prepared);
 

@@ -27,8 +27,8 @@ void http_listener_close(struct http_listener *listener); /* NULL is allowed */
 
 int http_listener_fd(const struct http_listener *listener);        /* poll it for connections */
 uint16_t http_listener_port(const struct http_listener *listener); /* the port actually bound */
-int http_listener_socket(
-    const struct http_listener *listener); /* before any accept: that of the first address */
+/* Before any accept: that of the first address. */
+int http_listener_socket(const struct http_listener *listener);
 
 /* Accepts without blocking. The socket is non-blocking, close-on-exec and has TCP_NODELAY.
  * Errors: RK_NOT_FOUND (no pending connection), RK_BUSY (out of descriptors; one pending connection was

@@ -30,8 +30,8 @@ typedef void (*http_overflow_answer)(void *context, const struct http_request *r
  * skipped. Returns NULL if no file descriptor is available. */
 struct http_overflow *http_overflow_new(http_overflow_answer answer, void *context,
                                         const struct rk_networks *proxies);
-void http_overflow_free(
-    struct http_overflow *overflow); /* closes all connections; NULL is allowed */
+/* Closes all connections; NULL is allowed. */
+void http_overflow_free(struct http_overflow *overflow);
 
 /* Also accepts TLS whenever `tls`, which is borrowed, enables it on the client port. */
 void http_overflow_accept_tls(struct http_overflow *overflow, struct tls_state *tls);

@@ -14,9 +14,9 @@ enum { HTTP_OVERFLOW_HEAD_SIZE_MAX = 4096 }; /* a health probe sends a few hundr
 
 struct http_overflow_tls;
 
-struct http_overflow_tls *http_overflow_tls_new(struct tls_state *state,
-                                                int socket); /* borrows both */
-void http_overflow_tls_free(struct http_overflow_tls *tls);  /* NULL is allowed */
+/* Borrows both arguments. */
+struct http_overflow_tls *http_overflow_tls_new(struct tls_state *state, int socket);
+void http_overflow_tls_free(struct http_overflow_tls *tls); /* NULL is allowed */
 
 /* Continues the handshake, then copies all data received so far to `ret`. Returns its size, 0 if the
  * connection has ended, or -1 with EAGAIN if there is no data yet. */

@@ -29,8 +29,8 @@ bool http_secure_has_room(const struct http_server *server);
 uint64_t http_secure_room_at_ms(const struct http_server *server);
 
 void http_secure_begin(struct http_connection *connection); /* after a TLS daemon accepts it */
-void http_secure_end(
-    struct http_connection *connection); /* after the daemon closes any connection */
+/* After the daemon closes any connection. */
+void http_secure_end(struct http_connection *connection);
 
 /* Returns a static reason if the current TLS settings forbid requests on this connection, or NULL. Also
  * applies to plaintext connections. */

@@ -176,8 +176,8 @@ bool registry_maintenance_next(const struct registry_root *root, struct rk_bytes
 static void touch(struct registry *registry, raft_index index, struct rk_bytes service)
 {
     registry_service_changed(registry, index, service);
-    registry_record_deletion(registry, index,
-                             REGISTRY_ROW_CHECK); /* wakes listings of all instances */
+    /* Wakes listings of all instances. */
+    registry_record_deletion(registry, index, REGISTRY_ROW_CHECK);
 }
 
 void registry_maintenance_end(struct registry *registry, raft_index index, struct rk_bytes service,

@@ -3,9 +3,8 @@
 #include "base/min.h"
 #include "registry/internal.h"
 
-enum {
-    TOUCHED_FREELY_MAX = 8
-}; /* up to this many instances, revisiting a node is cheaper than marking it */
+/* Up to this many instances, revisiting a node is cheaper than marking it. */
+enum { TOUCHED_FREELY_MAX = 8 };
 
 /* --- modify indexes --- */
 

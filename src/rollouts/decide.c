@@ -211,8 +211,8 @@ static bool choose(struct decision *it, uint32_t count)
         if (is_first && group == GROUP_OLD_CANARY) {
             places_count = excess(places_count, it->survey->tally.awaited_canaries_count);
         }
-        if (is_first &&
-            group == GROUP_RESTARTING) { /* every earlier canary occupies a place, chosen or not */
+        if (is_first && group == GROUP_RESTARTING) {
+            /* Every earlier canary occupies a place, chosen or not. */
             places_count = excess(count, it->survey->tally.canaries_count);
         }
         const uint32_t share = (uint32_t)rk_min_u64(places_count, eligible_in(it, group));
@@ -612,8 +612,8 @@ uint32_t decide_plan(const struct survey *survey, const struct survey_subject *s
     replaced_release(&it);
     if (it.moves_count == 0) { /* otherwise the tally is outdated */
         ret->verdict = judge(&it);
-        if (ret->verdict != SM_PLAN_PASS &&
-            ret->verdict != SM_PLAN_UNDO) { /* they change the stable version */
+        /* These two verdicts change the stable version. */
+        if (ret->verdict != SM_PLAN_PASS && ret->verdict != SM_PLAN_UNDO) {
             (void)take(&it, GROUP_UNPACED, UINT32_MAX);
             outdated_switch(&it);
         }

@@ -197,8 +197,8 @@ static enum wait_cause suspect(struct inquiry *it)
     const bool has_cured = tally->fleet.cured_count > tally->fleet.uncured_count;
     const bool is_overdue = has_lasted(it, SUSPECTING_ROUNDS * sm_app_round_ms(it->policy));
     if (has_cured && is_overdue) {
-        it->harm =
-            harm_baseline(tally, it->subject); /* the candidate is not the cause of what remains */
+        /* The candidate is not the cause of what remains. */
+        it->harm = harm_baseline(tally, it->subject);
         return WAIT_UNCHANGED;
     }
     if (!has_cured && is_harmed(it) && (is_overdue || !is_too_early(it))) {

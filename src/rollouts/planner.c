@@ -42,8 +42,8 @@ struct app_planner {
     bool has_planned; /* in this round */
     bool has_backlog; /* a plan of this round had no room for all its moves */
 
-    struct name
-        app; /* the one that is being surveyed, or was surveyed last; empty between rounds */
+    /* The one that is being surveyed, or was surveyed last; empty between rounds. */
+    struct name app;
     bool is_surveying;
     raft_index seen_index; /* when the survey began */
     struct name node;      /* of the instance that was visited last */

@@ -393,8 +393,8 @@ static void unknown_add(const struct visit *it)
         return;
     }
     it->survey->tally.holders_count++;
-    if (it->condition !=
-        CONDITION_STARTING) { /* otherwise it may be serving, and only its checks are new */
+    /* One that is starting may be serving, with only its checks new. */
+    if (it->condition != CONDITION_STARTING) {
         move.slot = UNKNOWN_SLOT;
         group_add(it, GROUP_UNPACED, move);
     }

@@ -84,9 +84,9 @@ enum survey_group {
     GROUP_UNHEALTHY,
     GROUPS_ELIGIBLE_COUNT,
 
-    GROUP_FAILING =
-        GROUPS_ELIGIBLE_COUNT, /* with the candidate, or with the target of a rollback */
-    GROUP_UNCURED,             /* chosen instances that were unhealthy, and have stayed so */
+    /* With the candidate, or with the target of a rollback. */
+    GROUP_FAILING = GROUPS_ELIGIBLE_COUNT,
+    GROUP_UNCURED, /* chosen instances that were unhealthy, and have stayed so */
     GROUP_RECOVERED, /* paced; the same, but healthy again after a lapse, perhaps with another version */
     GROUP_DOWN,      /* eligible ones that can try the candidate as a cure */
     GROUP_GONE,      /* silent holders and vacancies, whose slots a replacement frees */
@@ -99,22 +99,22 @@ struct survey_tally {
     uint32_t groups[GROUPS_COUNT];
     uint32_t reporting_count;
     uint32_t unreachable_count;
-    uint32_t
-        live_stable_count;   /* instances of the stable version that are, or may soon be, healthy */
+    /* Instances of the stable version that are, or may soon be, healthy. */
+    uint32_t live_stable_count;
     uint64_t last_joined_ms; /* of an instance that has never been healthy */
 
     uint32_t fleet_count; /* healthy instances and holders of slots */
     uint32_t holders_count;
     uint32_t overdue_holders_count;
     uint32_t bygone_holders_count; /* after harm: those that the app no longer needs */
-    uint32_t
-        canaries_count; /* not chosen, but perhaps running a change that has not passed its first step */
+    /* Not chosen, but perhaps running a change that has not passed its first step. */
+    uint32_t canaries_count;
     uint64_t canary_number; /* the latest candidate among the eligible and awaited canaries */
     uint32_t awaited_canaries_count; /* healthy, but not eligible until they report */
     uint32_t tried_count;            /* uncured instances that this step has returned */
 
-    uint32_t
-        switched_count; /* healthy instances that were told to switch to the target of a rollback */
+    /* Healthy instances that were told to switch to the target of a rollback. */
+    uint32_t switched_count;
     uint64_t last_switched_ms;
 
     uint32_t chosen_count;

@@ -23,8 +23,8 @@ enum layout_style {
 
 /* Spans are in the order of the text. The children of a collection follow it, and keys alternate with values. */
 struct layout_span {
-    uint32_t
-        start; /* includes the anchor and the tag; an omitted value is empty and follows its colon or dash */
+    /* Includes the anchor and the tag; an omitted value is empty and follows its colon or dash. */
+    uint32_t start;
     uint32_t end;
     /* The first key or dash of a block collection, the byte after an opening bracket, or a block scalar's | or >. */
     uint32_t body;

@@ -15,8 +15,8 @@ enum { SCHEMA_FILES_MAX = 256, SCHEMA_WARNINGS_MAX = 100 };
 struct schema;
 
 struct schema_file {
-    uint32_t
-        number; /* 0 for the main file; the others are numbered in the order of their first use */
+    /* 0 for the main file; the others are numbered in the order of their first use. */
+    uint32_t number;
     struct rk_bytes text; /* needed only at the first use; valid until the next call */
 };
 

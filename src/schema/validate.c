@@ -16,8 +16,8 @@ struct validator {
     uint32_t depth;
     bool is_too_deep;
     bool is_template;
-    uint32_t
-        skipped_count; /* placeholders that passed unchecked; a match that raises it is uncertain */
+    /* Placeholders that passed unchecked; a match that raises it is uncertain. */
+    uint32_t skipped_count;
     /* The innermost value to which `unevaluatedItems` or `unevaluatedProperties` will be applied, or NULL. */
     const struct document_node *tracked;
     /* A stack of the uint32_t indexes of its evaluated children. A subschema that fails removes its entries. */

@@ -16,8 +16,8 @@ struct failure {
     bool is_forbidden; /* the subschema of `rule` is `false` */
     bool is_name;      /* `at` is a property name */
     uint32_t depth;
-    uint32_t
-        route[DOCUMENT_DEPTH_MAX]; /* the index of each step from the root to `at`, in reverse */
+    /* The index of each step from the root to `at`, in reverse. */
+    uint32_t route[DOCUMENT_DEPTH_MAX];
 };
 
 enum validate_result { VALIDATE_VALID, VALIDATE_INVALID, VALIDATE_EXHAUSTED, VALIDATE_TOO_DEEP };

@@ -14,8 +14,8 @@ struct backup_folder {
     uint32_t keep_count;
     uint64_t interval_ms;
     bool is_undo; /* selects the files before-restore-TIME-NODE-CLUSTER.rkb instead */
-    bool
-        is_extra; /* a restore causes this backup, so it displaces none and leaves room for the next */
+    /* A restore causes this backup, so it displaces none and leaves room for the next. */
+    bool is_extra;
     _Atomic uint64_t *progress; /* rises with each block that is written or verified */
     struct backup_about about;  /* of a backup that would be taken now */
     uint64_t state_size;

@@ -158,8 +158,8 @@ enum rk_status settings_patch_with(const struct settings_source *source,
     const size_t affordable = (size_t)rk_min_u64((uint64_t)budget->steps / 2, INT32_MAX);
     rk_buf_init(&edited, (size_t)rk_min_u64(room, affordable) + strlen("\r\n"));
     (void)text_take(&text, "\xef\xbb\xbf");
-    rk_buf_append(&edited, source->text.data,
-                  source->text.size - text.size); /* the byte-order mark */
+    /* The byte-order mark. */
+    rk_buf_append(&edited, source->text.data, source->text.size - text.size);
     status = value_patch(&value, &notation, (struct request){patch, source->document, listener},
                          &edited, violation);
     if (edited.overflowed ? room <= affordable : status == RK_OK && edited.size > room) {

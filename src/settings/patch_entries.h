@@ -7,10 +7,10 @@
 
 struct patch_entry {
     uint32_t start;
-    uint32_t
-        head; /* after the colon or dash; without one, the end of the key or the start of the item */
-    uint32_t
-        column; /* the indentation of the entry in a block collection, and otherwise of its line */
+    /* After the colon or dash; without one, the end of the key or the start of the item. */
+    uint32_t head;
+    /* The indentation of the entry in a block collection, and otherwise of its line. */
+    uint32_t column;
     const struct layout_span *key; /* NULL for an item */
     const struct layout_span *value;
     /* The plan: */

@@ -10,8 +10,8 @@ struct patch_text {
     struct rk_buf *out;
     const char *newline; /* that of the first line */
     uint32_t at;         /* everything before it has been copied or skipped */
-    bool
-        is_in_comment; /* the output ends with a comment from a removed range, so its line must end */
+    /* The output ends with a comment from a removed range, so its line must end. */
+    bool is_in_comment;
     /* The block scalar that the output ends with, or zeros. Blank lines and comments could become part of it. */
     struct layout_span open_scalar;
 };

@@ -367,8 +367,8 @@ struct sm_command_guarded {
 
 enum {
     SM_VERSIONS_LEVEL = 7, /* the feature level of these commands */
-    SM_EVICTION_LEVEL =
-        8, /* from this level on, eviction protects quiet keys from many busy ones */
+    /* From this level on, eviction protects quiet keys from many busy ones. */
+    SM_EVICTION_LEVEL = 8,
     SM_AUTHOR_ADDRESS_SIZE_MAX = 64,
     SM_AUTHOR_DESCRIPTION_SIZE_MAX = 256,
     SM_AUTHOR_MESSAGE_SIZE_MAX = 1024,

@@ -27,8 +27,8 @@ bool cluster_id_equal(struct cluster_id a, struct cluster_id b);
 enum { CLUSTER_ID_TEXT_SIZE = 33 };
 /* 32 lower-case hexadecimal digits and a NUL. */
 void cluster_id_format(struct cluster_id id, char text[CLUSTER_ID_TEXT_SIZE]);
-RK_MUST_USE enum rk_status cluster_id_parse(const char *text,
-                                            struct cluster_id *ret); /* RK_INVALID */
+/* Errors: RK_INVALID. */
+RK_MUST_USE enum rk_status cluster_id_parse(const char *text, struct cluster_id *ret);
 
 enum member_role { MEMBER_VOTER = 1, MEMBER_LEARNER = 2, MEMBER_LEAVING = 3 /* only in C_old */ };
 

@@ -8,8 +8,8 @@
 
 /* Until when all of some certificates are valid, in seconds since 1970. Without any, both times are INT64_MAX. */
 struct tls_validity {
-    int64_t
-        renew_s; /* one of them has 90 days left, or a quarter of its lifetime if that is less */
+    /* One of them has 90 days left, or a quarter of its lifetime if that is less. */
+    int64_t renew_s;
     int64_t until_s;
 };
 

@@ -52,8 +52,8 @@ void tls_state_free(struct tls_state *state); /* NULL is allowed */
 RK_MUST_USE enum rk_status tls_reload(struct tls_state *state, char *message, size_t message_size);
 
 struct rk_tls_modes tls_modes(struct tls_state *state);
-struct tls_credentials *
-tls_hold(struct tls_state *state); /* not for NULL; release with tls_credentials_drop() */
+/* Not for NULL; release with tls_credentials_drop(). */
+struct tls_credentials *tls_hold(struct tls_state *state);
 
 /* These are lock-free. The generation increases with each reload, and is 0 only for a NULL state. */
 uint32_t tls_generation(const struct tls_state *state);

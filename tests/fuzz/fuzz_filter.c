@@ -44,8 +44,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     const bool is_taken = filter_takes(filter, bytes_of(item));
     RK_ASSERT(filter_takes(filter, bytes_of(item)) == is_taken);
-    if (size < FILTER_SIZE_MAX - 8 &&
-        memchr(data, '(', size) == NULL) { /* negating stays within the nesting limit */
+    if (size < FILTER_SIZE_MAX - 8 && memchr(data, '(', size) == NULL) {
+        /* Negating stays within the nesting limit. */
         RK_ASSERT(negated_takes(text) != is_taken);
     }
     filter_free(filter);

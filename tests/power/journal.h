@@ -10,10 +10,8 @@
 #include <stdatomic.h>
 #include <stdint.h>
 
-enum {
-    JOURNAL_ALIGNMENT = 64,
-    JOURNAL_NODES_MAX = 8
-}; /* records are aligned to JOURNAL_ALIGNMENT; the first is at offset 64 */
+/* Records are aligned to JOURNAL_ALIGNMENT; the first is at offset 64. */
+enum { JOURNAL_ALIGNMENT = 64, JOURNAL_NODES_MAX = 8 };
 
 static const uint64_t journal_magic = 0x706f776572637574; /* "tucrewop": starts each record */
 

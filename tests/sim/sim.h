@@ -284,8 +284,8 @@ struct sim_node {
     raft_node_id heard;  /* last leader heard from since the start, or 0 */
     uint64_t heard_ms;   /* when it last heard from that leader */
     bool has_lease;      /* chosen at each start */
-    raft_term
-        leaseless_term;     /* of the latest heartbeat that it took from a leader without a lease */
+    /* Of the latest heartbeat that it took from a leader without a lease. */
+    raft_term leaseless_term;
     uint64_t hint_until_ms; /* it has observed the loss of `heard`, and may act on it until then */
     bool is_hint_withdrawn; /* by the step under way */
     uint64_t config_step;   /* step in which it last appended a configuration as leader */

@@ -13,8 +13,8 @@ enum {
     WAYS = 8,
     ENTRIES = SETS * WAYS,
     WINDOWS = 2,
-    REQUEST_NS =
-        10000, /* an HTTP thread serves about 100,000 small requests, or 1 GB, per second */
+    /* An HTTP thread serves about 100,000 small requests, or 1 GB, per second. */
+    REQUEST_NS = 10000,
 };
 
 struct entry {

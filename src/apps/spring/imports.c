@@ -19,8 +19,8 @@ struct location {
 struct imports {
     struct merger *merger;
     struct rk_buf locations;
-    bool
-        has_gap; /* a part of a string may be empty, on which Spring fails in SPRING_APPLICATION_JSON */
+    /* A part of a string may be empty, on which Spring fails in SPRING_APPLICATION_JSON. */
+    bool has_gap;
     bool needs_list; /* an item of a list may have a comma, at which a string would be split */
     const struct spring_value *expanded; /* a string with a placeholder, or NULL */
 };

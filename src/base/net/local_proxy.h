@@ -47,12 +47,12 @@
 
 enum {
     PROXY_CLAIM_CONTINUES = 202, /* the status of a step of /v1/acl/machine */
-    PROXY_POLICIES_MAX =
-        3072, /* from here on, machines get no policy; the rest is the operators' */
-    PROXY_CHECK_TTL_MS =
-        13000,                 /* an election can restart it, and twice this must stay below 30 s */
-    PROXY_KEY_LIFE_MS = 10000, /* from the first attempt to the deadline */
-    PROXY_KEY_PROMPT_MS = 500, /* a TTL update that is read sooner counts as the only copy */
+    /* From here on, machines get no policy; the rest is the operators'. */
+    PROXY_POLICIES_MAX = 3072,
+    /* An election can restart it, and twice this must stay below 30 s. */
+    PROXY_CHECK_TTL_MS = 13000,
+    PROXY_KEY_LIFE_MS = 10000,   /* from the first attempt to the deadline */
+    PROXY_KEY_PROMPT_MS = 500,   /* a TTL update that is read sooner counts as the only copy */
     PROXY_KEY_WINDOW_MS = 15000, /* for which the result is kept */
 };
 

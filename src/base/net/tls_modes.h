@@ -12,8 +12,8 @@ struct rk_tls_modes {
     enum rk_client_tls client;
     enum rk_client_certs client_certs;
     enum rk_peer_tls peer;
-    int64_t
-        expires_s; /* the earliest of the certificates in use and their CAs, since 1970; 0: none */
+    /* The earliest of the certificates in use and their CAs, since 1970; 0: none. */
+    int64_t expires_s;
     const char *expiring; /* static: the setting whose file holds that certificate */
     int64_t renew_s;      /* warnings begin at this time; 0: unknown */
     /* The period in which clients accept the client port's certificate; 0: there is none. */

@@ -31,8 +31,8 @@ enum cli_exit child_close(struct child *child, int status)
     while (child_signal_take(child)) { /* drain late signals, which would change the exit status */
     }
     signals_give_back(&child->signals);
-    if (status == child_signal_status(child) &&
-        status != BY_SIGNAL + SIGQUIT) { /* raising SIGQUIT would dump core */
+    if (status == child_signal_status(child) && status != BY_SIGNAL + SIGQUIT) {
+        /* Raising SIGQUIT would dump core. */
         child->cli->signal = status - BY_SIGNAL;
     }
     return (enum cli_exit)status;

@@ -13,8 +13,8 @@ enum {
     EVENTS_MAX = 256,
     CONNECT_MS = 5000,
     CONNECTIONS_KEPT_MAX = 2048,
-    IDLE_S_MAX =
-        30, /* a node closes an idle connection after 60 s, which must not race with a write */
+    /* A node closes an idle connection after 60 s, which must not race with a write. */
+    IDLE_S_MAX = 30,
     LIFETIME_S_MAX = 3600, /* as in connections.h */
     KEEPALIVE_S = 3,
     UNACKNOWLEDGED_MS = 6000,

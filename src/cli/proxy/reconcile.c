@@ -315,8 +315,8 @@ void proxy_reconcile_address(struct proxy_store *store, const char *before, cons
 
 void proxy_reconcile_name_lost(struct proxy_store *store, uint64_t now_ms)
 {
-    proxy_reconcile_doubt(store,
-                          now_ms); /* before a restart, it may have gone by another address */
+    /* Before a restart, it may have gone by another address. */
+    proxy_reconcile_doubt(store, now_ms);
     store->is_by_address = true;
     store->was_address_undrained = false;
     store->sending = NULL;

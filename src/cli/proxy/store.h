@@ -82,9 +82,9 @@ struct proxy_store {
     bool is_round_outdated; /* its listings may be from before a loss, a restore or a new host */
     bool is_by_address;
     bool was_address_undrained; /* in a round since the machine began to go by this address */
-    bool
-        is_name_doubted; /* after a loss of contact or a restore, until the name is looked up again */
-    bool holds_name;     /* so the default token may write the machine's catalog node */
+    /* After a loss of contact or a restore, until the name is looked up again. */
+    bool is_name_doubted;
+    bool holds_name;        /* so the default token may write the machine's catalog node */
     bool default_reads_all; /* its last listing was complete */
 };
 

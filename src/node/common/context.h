@@ -75,8 +75,8 @@ struct node_context {
     raft_index published_index; /* other threads see the state up to this entry */
 
     /* Written by reads.h. */
-    uint64_t
-        current_as_of_ms; /* the state has all writes that were acknowledged by then; 0: unknown */
+    /* The state has all writes that were acknowledged by then; 0: unknown. */
+    uint64_t current_as_of_ms;
 
     /* Written by quota.h. */
     uint64_t state_size;  /* the size that counts against max-state-size */

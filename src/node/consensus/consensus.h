@@ -71,8 +71,8 @@ struct consensus {
     struct consensus_results results;
 };
 
-void consensus_open(struct consensus *consensus, struct transport *transport,
-                    struct rk_prng *prng); /* `consensus` is zeroed */
+/* `consensus` is zeroed. */
+void consensus_open(struct consensus *consensus, struct transport *transport, struct rk_prng *prng);
 void consensus_close(struct consensus *consensus);
 
 /* Initializes the core from persistent state. Bootstrap calls this again when the node's ID or its

@@ -27,8 +27,8 @@ struct check_timer {
     bool is_awaited;  /* its TTL runs, and `term` has no entry for it yet (check_silence.h) */
     bool is_carried;  /* it has been failing since before `term`, and will cause a removal */
     bool is_spared;   /* see check_is_spared() */
-    bool
-        is_refused; /* a port of its instance refuses connections, so no network fault is to blame */
+    /* A port of its instance refuses connections, so no network fault is to blame. */
+    bool is_refused;
     bool is_revived; /* for a critical serfHealth: a TTL update of its host has arrived */
 
     uint64_t restarted_ms;      /* when the TTL last restarted */

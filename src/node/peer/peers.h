@@ -70,18 +70,18 @@ struct peer {
     struct standby standby;
     struct occupant occupant;
     struct peer_service service;
-    uint32_t
-        refusals_reported;  /* a hash bit for each reason logged since the last valid response */
-    bool is_foreign;        /* it reported another cluster ID in this handshake round */
-    uint32_t feature_level; /* the highest that it can read; 0: not reported yet */
-    uint8_t encryption;     /* the enum encryption_state that it last reported */
-    uint64_t findings;      /* the findings_summary() that it last reported; 0: none */
+    /* A hash bit for each reason logged since the last valid response. */
+    uint32_t refusals_reported;
+    bool is_foreign;                 /* it reported another cluster ID in this handshake round */
+    uint32_t feature_level;          /* the highest that it can read; 0: not reported yet */
+    uint8_t encryption;              /* the enum encryption_state that it last reported */
+    uint64_t findings;               /* the findings_summary() that it last reported; 0: none */
     char failure[NODE_FAILURE_SIZE]; /* why a request failed since its last valid response, or "" */
     uint64_t max_state_size;         /* as reported by the peer or by a leader; 0: unknown */
     struct check_mark check;         /* the digest that it last reported */
     raft_index differs;              /* index at which it reports having diverged; 0: none */
-    raft_index
-        found_to_differ;   /* index at which this leader found it diverged, until it confirms */
+    /* Index at which this leader found it diverged, until it confirms. */
+    raft_index found_to_differ;
     bool is_repair_wanted; /* an operator has requested a repair */
     bool is_age_reported;  /* its feature level has been logged as too low to join */
     struct node_sending sending;
@@ -102,8 +102,8 @@ struct peer {
 };
 
 struct node_peers {
-    struct peer
-        items[RAFT_MEMBERS_MAX + 1]; /* the members, plus a leader outside the configuration */
+    /* The members, plus a leader outside the configuration. */
+    struct peer items[RAFT_MEMBERS_MAX + 1];
     uint32_t count;
     raft_node_id claimed_leader;         /* the peer that last claimed to be the leader; 0: none */
     struct clock_reading majority_clock; /* the time on which a majority of the voters agree */

@@ -17,8 +17,8 @@ struct node_peers;
 enum {
     STANDBY_PAUSE_MS = 5,
     STANDBY_BURST = 8, /* messages that pass without a pause, so a quiet cluster delays nothing */
-    STANDBY_SERVING_MS =
-        1000, /* no standby for this long after a follower serves a linearizable read */
+    /* No standby for this long after a follower serves a linearizable read. */
+    STANDBY_SERVING_MS = 1000,
 };
 
 enum standby_lane { STANDBY_APPENDS, STANDBY_HEARTBEATS, STANDBY_LANES };
@@ -28,8 +28,8 @@ struct standby {
     /* Whether each lane is delayed. A nearby peer with a slow disk can be fast for heartbeats but not for appends. */
     bool is_on[STANDBY_LANES];
     raft_term term;
-    uint64_t
-        acknowledged[STANDBY_LANES]; /* highest acknowledged index and heartbeat round in `term` */
+    /* Highest acknowledged index and heartbeat round in `term`. */
+    uint64_t acknowledged[STANDBY_LANES];
     uint64_t serves_until_ms;
     uint64_t due_ms[STANDBY_LANES];
     bool holds[STANDBY_LANES];

@@ -11,9 +11,8 @@
 #include "statemachine/feature.h"
 #include "statemachine/once.h"
 
-enum {
-    RESPONSE_TIMEOUTS = 2
-}; /* election timeouts within which all members respond to a new leader */
+/* Election timeouts within which all members respond to a new leader. */
+enum { RESPONSE_TIMEOUTS = 2 };
 
 /* 0: unknown. */
 static uint32_t reported_level(const struct node_peers *peers, raft_node_id id)

@@ -10,8 +10,8 @@
 
 struct lost_locks {
     struct omap_heap heap;
-    struct omap
-        keys; /* the value is the session that is exempt, and the flags are the delay's end */
+    /* The value is the session that is exempt, and the flags are the delay's end. */
+    struct omap keys;
     uint64_t until_ms;     /* the end of the last delay */
     uint64_t all_until_ms; /* there were too many locks to note, so all are delayed */
 };

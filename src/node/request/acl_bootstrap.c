@@ -9,9 +9,8 @@
 #include "node/common/context.h"
 #include "node/propose/proposals.h"
 
-enum {
-    WARNING_INTERVAL_MS = 10000
-}; /* unauthenticated clients must not be able to flood the log */
+/* Unauthenticated clients must not be able to flood the log. */
+enum { WARNING_INTERVAL_MS = 10000 };
 
 enum rk_status acl_bootstrap_add(struct acl_bootstrap *bootstrap, struct rk_buf *frame,
                                  struct origin origin)

@@ -30,9 +30,9 @@ struct node_reads {
     uint64_t number;      /* number of the latest batch that was passed to the core */
     uint64_t number_over; /* number of the latest batch whose read index is confirmed and applied */
     uint64_t expire_ms;   /* when the batches are next searched for timed-out reads */
-    uint64_t
-        give_up_ms;     /* of the oldest read that the last search left waiting; UINT64_MAX: none */
-    uint64_t probed_ms; /* when the latest probe began */
+    /* Of the oldest read that the last search left waiting; UINT64_MAX: none. */
+    uint64_t give_up_ms;
+    uint64_t probed_ms;         /* when the latest probe began */
     uint32_t clients_in_flight; /* reads that wait for a response of the leader */
     uint32_t in_flight;         /* read-index requests to the leader */
     bool wants_round;           /* start a heartbeat round even if no read waits */

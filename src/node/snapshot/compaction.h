@@ -28,8 +28,8 @@ struct compaction {
     uint64_t notify_ms; /* the earliest time at which the core is notified again */
     bool is_busy;       /* the disk thread is deleting a slice */
     enum compaction_urgency urgency;
-    uint64_t
-        applied_bytes; /* node_log.applied_bytes at the previous slice, or when none was needed */
+    /* node_log.applied_bytes at the previous slice, or when none was needed. */
+    uint64_t applied_bytes;
     uint64_t slice_due_ms; /* the earliest time for the next slice */
 };
 

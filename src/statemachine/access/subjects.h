@@ -19,7 +19,7 @@ void sm_audit_on(struct rk_buf *texts, const char *what, struct rk_bytes name,
 void sm_audit_id(struct rk_buf *texts, const char *what, const struct rk_uuid *id,
                  struct rk_bytes node);
 void sm_audit_op(struct rk_buf *texts, const struct sm_kv_op *op);
-void sm_audit_kind(const struct sm_command *command,
-                   struct rk_buf *texts); /* only the kind's name */
+/* Only the kind's name. */
+void sm_audit_kind(const struct sm_command *command, struct rk_buf *texts);
 
 #endif

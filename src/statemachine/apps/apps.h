@@ -269,8 +269,8 @@ struct sm_app_merged {
      * SM_APP_VERSIONS_MAX, or less near the quota. Since SM_GUARANTEES_LEVEL, only 0 evicts the previous stable version. */
     uint8_t keep;
     enum sm_app_change change;
-    struct sm_app_version
-        version;   /* `number`, `index` and `standing` are assigned when it is applied */
+    /* `number`, `index` and `standing` are assigned when it is applied. */
+    struct sm_app_version version;
     bool has_hold; /* the merge has considered what is held back; needs SM_GUARANTEES_LEVEL */
     struct sm_app_hold hold; /* the stored record stays after a fault, and if it postpones */
 };

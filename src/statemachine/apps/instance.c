@@ -15,8 +15,8 @@ bool sm_app_assignment_read(const struct omap_entry *row, struct sm_app_assignme
     ret->reason = (enum sm_rollout_reason)rk_read_u8(&in, 0, SM_ROLLOUT_SILENT);
     ret->health_before = (enum sm_app_health)rk_read_u8(&in, 0, SM_APP_MAINTENANCE);
     ret->slot = sm_app_implied_slot(ret->health_before);
-    uint8_t flags =
-        APP_WAS_CHOSEN; /* older rows do not tell, and a step must not try an instance for ever */
+    /* Older rows do not tell, and a step must not try an instance for ever. */
+    uint8_t flags = APP_WAS_CHOSEN;
     if (in.rest.size > 0) {
         ret->slot = rk_read_u32(&in, 0, UINT32_MAX);
         flags = rk_read_u8(&in, 0, APP_HAS_STOPPED | APP_WAS_CHOSEN | APP_IS_JOB | APP_IS_STOP_DUE);

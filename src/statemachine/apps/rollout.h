@@ -91,8 +91,8 @@ struct sm_rollout {
     uint32_t chosen_count;
     uint32_t ready_count;
     uint32_t failures_count;
-    uint32_t
-        lost_count; /* failed instances that have left the catalog; they still count as chosen */
+    /* Failed instances that have left the catalog; they still count as chosen. */
+    uint32_t lost_count;
     struct sm_rollout_failure failure; /* the latest one, or zeros */
     raft_index modify_index;
 
@@ -210,8 +210,8 @@ struct sm_app_assignment {
     bool is_stop_due;
     bool was_chosen; /* its previous assignment was the candidate of an active rollout */
     bool is_job;     /* it never switches, and only its exit status can pass a step */
-    uint64_t
-        since_ms; /* when it was assigned, relapsed, or last made progress as a chosen instance */
+    /* When it was assigned, relapsed, or last made progress as a chosen instance. */
+    uint64_t since_ms;
     /* While it is switching, only check results after this index are evidence. */
     raft_index modify_index;
 };

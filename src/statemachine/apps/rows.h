@@ -93,8 +93,8 @@ struct app_key {
 
 /* Each returns the key that it has built in *key. */
 struct rk_bytes sm_app_key(struct app_key *key, uint8_t row, struct rk_bytes name);
-struct rk_bytes sm_app_key_prefix(struct app_key *key, uint8_t row,
-                                  struct rk_bytes name); /* NAME 0 */
+/* The key ends with NAME 0. */
+struct rk_bytes sm_app_key_prefix(struct app_key *key, uint8_t row, struct rk_bytes name);
 struct rk_bytes sm_app_key_add(struct app_key *key, struct rk_bytes more);
 struct rk_bytes sm_app_key_add_instance(struct app_key *key, struct rk_bytes node,
                                         struct rk_bytes id);

@@ -22,8 +22,8 @@ struct sm_apps {
     bool has_evidence;   /* the cluster has SM_EVIDENCE_LEVEL */
     bool records_unwell; /* it has SM_INCONCLUSIVE_LEVEL */
     struct rk_buf cause; /* encoded; empty until it is known */
-    bool
-        is_removing_failed; /* the instances that it removes were not shut down in an orderly way */
+    /* The instances that it removes were not shut down in an orderly way. */
+    bool is_removing_failed;
 };
 
 static inline struct sm_apps_root sm_apps_view(const struct sm_apps *apps)

@@ -467,8 +467,8 @@ void cluster_restore(void)
     world.is_frozen = sm_freeze_of(&cluster.root, bytes_of("shop"), NULL);
     world.has_policy = cluster_app().definition.policy.steps.count > 0;
     for (uint32_t i = 0; i < world.instances_count; i++) {
-        world.instances[i].wrapper.is_report_due =
-            true; /* `app run` sees the new index of its version */
+        /* `app run` sees the new index of its version. */
+        world.instances[i].wrapper.is_report_due = true;
         if (!instance_is_alive(&world.instances[i])) {
             world.instances[i].may_be_listed = true;
             world.instances[i].heartbeat_ms = world.now_ms; /* a restore starts each TTL again */

@@ -293,8 +293,8 @@ void incident_play(void)
         supervisor_fleet_count() <= 1 + tolerated_count()) {
         return;
     }
-    if (kind <= 1 ||
-        kind == 5) { /* instances that were unwell more recently are no evidence of harm */
+    if (kind <= 1 || kind == 5) {
+        /* Instances that were unwell more recently are no evidence of harm. */
         time_pass(2 * round_ms());
     }
     if (kind == 0) {

@@ -108,8 +108,8 @@ struct wrapper {
     struct report report;
     bool is_report_due;
     bool was_passing;
-    uint32_t
-        reverted; /* the candidate that it has left for want of a leader, until it has told one */
+    /* The candidate that it has left for want of a leader, until it has told one. */
+    uint32_t reverted;
     uint32_t exits_count;
     uint64_t retry_ms; /* of a stable version that it has rejected */
 };
@@ -166,8 +166,8 @@ struct world {
     bool is_traced;
     uint64_t now_ms;
     uint64_t killed_ms; /* when an instance was last killed */
-    uint64_t
-        chose_dead_ms; /* when the leader last chose an instance whose death it could not know yet */
+    /* When the leader last chose an instance whose death it could not know yet. */
+    uint64_t chose_dead_ms;
     struct knobs knobs;
     bool has_policy;
     bool is_upgraded;    /* the cluster has SM_GUARANTEES_LEVEL */

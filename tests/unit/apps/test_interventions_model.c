@@ -13,8 +13,8 @@ static struct {
     struct rk_prng prng;
     struct values keys;
     uint32_t last_value;
-    uint32_t
-        passed_value; /* during a freeze, no later write may get into a version, except by a hotfix */
+    /* During a freeze, no later write may get into a version, except by a hotfix. */
+    uint32_t passed_value;
     bool is_hotfix[VALUES_MAX];
     bool is_aborted[VALUES_MAX];
 } model;

@@ -276,8 +276,8 @@ START_TEST(only_a_policy_and_a_retry_need_room)
         ck_assert(control(SM_APP_ABORT, 0));
         size = sm_size(now()) + growth_of(control_command(SM_APP_RETRY, 0));
         ck_assert(control(SM_APP_RETRY, 0));
-        ck_assert((sm_size(now()) == size) ==
-                  (i + 1 < SM_APP_VERSIONS_MAX)); /* the last one evicts */
+        /* The last one evicts. */
+        ck_assert((sm_size(now()) == size) == (i + 1 < SM_APP_VERSIONS_MAX));
     }
 }
 END_TEST

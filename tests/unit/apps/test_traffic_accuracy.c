@@ -98,8 +98,8 @@ struct host {
     double coldness; /* decays from 1 after a start */
     double burst;    /* the error rate that a burst adds, or 0 */
     struct traffic_sample sample;
-    struct traffic_counts
-        scraped; /* with an even load, the counts that its next heartbeat carries */
+    /* With an even load, the counts that its next heartbeat carries. */
+    struct traffic_counts scraped;
 };
 
 static struct rk_prng prng;

@@ -158,8 +158,8 @@ static int first_offer_read(struct wrapper *wrapper)
     if (status != CLI_REFUSED || !feed_is_cut_off(&wrapper->feed, wrapper->worked.cluster)) {
         return status;
     }
-    wrapper->presence.heartbeat.outlasts_refusal =
-        true; /* a new cluster does not know the token yet */
+    /* A new cluster does not know the token yet. */
+    wrapper->presence.heartbeat.outlasts_refusal = true;
     const bool has_offer = outage_start(wrapper);
     if (child_signal_take(&wrapper->child)) {
         return child_signal_status(&wrapper->child);

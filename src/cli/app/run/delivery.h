@@ -15,8 +15,8 @@ struct delivery {
     const struct args *args;
     enum app_format format;
     char **environment; /* the result of the last successful call */
-    char failure
-        [DELIVERY_FAILURE_SIZE]; /* why the last call failed; may name settings, but has no values */
+    /* Why the last call failed; may name settings, but has no values. */
+    char failure[DELIVERY_FAILURE_SIZE];
     struct variables variables;
     struct file_set files;
     FILE *err;

@@ -213,8 +213,8 @@ static bool offer_read(struct feed *feed, bool is_of_instance)
     const bool is_answered = call_send(call) || call->response.status == HTTP_STATUS_NOT_MODIFIED;
     call->request.header = NULL;
     feed->is_incomplete = false;
-    feed->index =
-        0; /* after a failure, the next response may come from a cluster with lower indexes */
+    /* After a failure, the next response may come from a cluster with lower indexes. */
+    feed->index = 0;
     if (!is_answered) {
         return false;
     }

@@ -12,8 +12,8 @@ struct local_check {
     struct supervisor supervisor; /* its pid is positive while a command runs */
     void *multi;                  /* libcurl's handles, while a request runs */
     void *easy;
-    char failure
-        [LOCAL_CHECK_FAILURE_SIZE]; /* empty if the check passed; never contains its output */
+    /* Empty if the check passed; never contains its output. */
+    char failure[LOCAL_CHECK_FAILURE_SIZE];
 };
 
 /* `text` is a valid value of --check. A check that cannot be started counts as failed. */

@@ -39,11 +39,11 @@ struct presence {
     char service[INSTANCE_NAME_SIZE];
     char output[PRESENCE_OUTPUT_SIZE]; /* of the TTL check while it is critical */
     uint64_t up_ms; /* when the TTL check may pass; UINT64_MAX while the program is down */
-    bool
-        is_withdrawn; /* the cluster knows that the program is down, or will never accept that news */
+    /* The cluster knows that the program is down, or will never accept that news. */
+    bool is_withdrawn;
     bool is_status_new; /* the next TTL update needs a new sequence number */
-    uint64_t
-        stale_until_ms; /* until then, the probes may describe an earlier process; 0 after their reset */
+    /* Until then, the probes may describe an earlier process; 0 after their reset. */
+    uint64_t stale_until_ms;
     bool awaits_checks; /* the local checks keep the TTL check from passing */
     bool holds_report;  /* a reload is not reported until the local checks have seen its effect */
     bool is_registration_due;

@@ -13,13 +13,13 @@ struct trial {
     const struct known_version *version; /* NULL: none is assigned */
     uint64_t assigned_ms;
     bool was_healthy;
-    uint32_t
-        passed_checks; /* a bit for each check that has passed since the report of the version */
+    /* A bit for each check that has passed since the report of the version. */
+    uint32_t passed_checks;
     bool is_ready;
     uint64_t ready_ms;
     bool has_lapsed; /* the leader must notice this */
-    bool
-        may_be_blamed; /* it has lapsed, or had trouble that the leader can miss between two looks */
+    /* It has lapsed, or had trouble that the leader can miss between two looks. */
+    bool may_be_blamed;
 };
 
 /* All zeros unless the instance is in the catalog and has a report. */

@@ -26,9 +26,9 @@ struct model {
     /* The expected state. */
     struct ref_acls acls;
     char secrets[REF_TOKENS][ID_SIZE];
-    uint32_t
-        token_changes[REF_TOKENS]; /* counts changes of the token, its roles and its policies */
-    uint32_t key_flags[KEYS];      /* 0: the key does not exist */
+    /* Counts changes of the token, its roles and its policies. */
+    uint32_t token_changes[REF_TOKENS];
+    uint32_t key_flags[KEYS];                         /* 0: the key does not exist */
     const char *instances[NODES][INSTANCES_PER_NODE]; /* the service's name, or NULL */
 
     /* The system under test. */

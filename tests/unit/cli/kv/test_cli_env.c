@@ -433,8 +433,8 @@ START_TEST(service_watch_keeps_an_instance_that_has_become_hidden)
     node_serve("GET /v1/catalog/node/a ",
                "HTTP/1.1 200 OK\r\nX-Raftkv-Readable: none node\r\n\r\nnull");
     node_serve(WEB " ", SOME(2, "02", ""));
-    node_serve("GET /v1/catalog/node/a ",
-               ANSWER("200") "{}"); /* readable, so the instance is gone */
+    /* Readable, so the instance is gone. */
+    node_serve("GET /v1/catalog/node/a ", ANSWER("200") "{}");
     node_serve(WEB " ", SOME(2, "02", ""));
     process_prints("[]\n");
     (void)node_expect(WEB "&index=2&");

@@ -83,8 +83,8 @@ START_TEST(successor_is_who_never_saw_the_other_renew)
         ck_assert_int_eq(proxy_name_judge(&name, THERE "b", HERE, false, 1000), PROXY_NAME_YIELD);
         ck_assert_int_eq(proxy_name_judge(&name, THERE "b", HERE, false, last_ms),
                          PROXY_NAME_YIELD);
-        ck_assert(proxy_name_judge(&name, "", HERE, false, 90000) ==
-                  PROXY_NAME_CLAIM); /* after a cut */
+        /* After a cut. */
+        ck_assert(proxy_name_judge(&name, "", HERE, false, 90000) == PROXY_NAME_CLAIM);
         ck_assert(proxy_name_gain(&name) == (last_ms == 15000));
     }
 }

@@ -17,8 +17,8 @@ START_TEST(learner_is_promoted_when_it_has_caught_up)
     client_add_member(false);
     commit_log();
     const struct member *learner = membership_by_name(&context->membership, "n4");
-    context->membership.members[learner - context->membership.members].incarnation =
-        1; /* it has joined */
+    /* It has joined. */
+    context->membership.members[learner - context->membership.members].incarnation = 1;
     admin_turn();
     ck_assert(!context->membership.is_joint);
     peer_acknowledges("n4");
