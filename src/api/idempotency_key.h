@@ -2,6 +2,18 @@
  *
  * Whenever such a key is the reason for a refusal, the status is 400, and the proxy can send the write without it.
  *
+ * propose.c turns the key into the token and the 16-byte fingerprint of SM_COMMAND_ONCE. The first byte of a token shows its kind:
+ *
+ *  | kind | byte 0 | following bytes |
+ *  |---|---|---|
+ *  | a client's key | 0x21-0x7e | the rest of the key |
+ *  | a proxy's key | 2 | 1-16: the hash of the request; 17-24 and 25-32: two hashes of the key's ID |
+ *  | either, sent with an ACL token | 0 | 1-32: the SHA-256 of the accessor ID and the token above |
+ *  | a derived write after a recorded conflict | 1 | 1-8 and 9-16: two hashes of the previous token |
+ *
+ * The fingerprint is the hash of the request, or with an ACL token the first half of that hash's SHA-256. With a proxy's key,
+ * it is PROXY_KEY_MARK in bytes 0-7 and the deadline in bytes 8-15, which node/propose/proposals.c reads. Numbers are little-endian.
+ *
  * Thread: the HTTP loop that owns the request. */
 #ifndef RK_API_IDEMPOTENCY_KEY_H
 #define RK_API_IDEMPOTENCY_KEY_H
