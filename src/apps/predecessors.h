@@ -1,5 +1,7 @@
 /* predecessors.h -- decides whether the predecessors of an app let its changed settings through.
  *
+ * That decision is the app's gate, and `struct app_gate` holds it for one merge.
+ *
  * docs/reference/rollouts.md has the rules. The keys of a predecessor are merged from the same state as those of the app, so
  * the result does not depend on which of them the leader merges first.
  *
