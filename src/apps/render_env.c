@@ -2,14 +2,10 @@
  * command or expands a variable. */
 #include "apps/flat.h"
 #include "apps/json.h"
+#include "base/text/slice.h"
 #include "settings/quote.h"
 
 #define SPRING_VARIABLE "SPRING_APPLICATION_JSON"
-
-static bool has_byte(struct rk_bytes text, uint8_t byte)
-{
-    return text.size > 0 && memchr(text.data, byte, text.size) != NULL;
-}
 
 /* The result is valid until `scratch` changes. */
 static struct rk_bytes value_of(const struct document_node *node, struct rk_buf *scratch)
@@ -31,7 +27,7 @@ static bool variables_list(const struct rendering *rendering, enum flat_style st
     for (size_t i = 0; is_listed && i < ret->count; i++) {
         const struct document_node *value = ret->settings[i].value;
         is_listed =
-            value->kind != DOCUMENT_STRING || !has_byte(value->text, 0) ||
+            value->kind != DOCUMENT_STRING || !text_has_byte(value->text, 0) ||
             flat_fail(rendering, value, "has a NUL character, which a variable cannot hold");
     }
     return is_listed;
@@ -73,7 +69,8 @@ static bool needs_quotes(struct rk_bytes text)
 /* Compose reads a backslash before the closing quote as an escape, and most readers change a carriage return. */
 static bool fits_single_quotes(struct rk_bytes text)
 {
-    return !has_byte(text, '\'') && !has_byte(text, '\r') && text.data[text.size - 1] != '\\';
+    return !text_has_byte(text, '\'') && !text_has_byte(text, '\r') &&
+           text.data[text.size - 1] != '\\';
 }
 
 /* Returns false if the value needs double quotes and has a backtick: a shell requires an escape, which Compose lacks. */
@@ -94,7 +91,7 @@ static bool value_write(struct rk_buf *out, struct rk_bytes text)
         rk_buf_append_byte(out, byte == '\r' ? 'r' : byte);
     }
     rk_buf_append_byte(out, '"');
-    return !has_byte(text, '`');
+    return !text_has_byte(text, '`');
 }
 
 /* No notation for these values means the same to all readers. */
@@ -108,8 +105,7 @@ static void value_check(const struct rendering *rendering, const struct document
         render_warn(rendering, value,
                     "needs escapes that dotenv and shells read differently; use another format, or "
                     "`app run` without --file");
-    } else if (memmem(text.data, text.size, "${", 2) != NULL ||
-               memmem(text.data, text.size, "\\\\", 2) != NULL) {
+    } else if (text_contains(text, "${") || text_contains(text, "\\\\")) {
         render_warn(rendering, value,
                     "has text that python-dotenv expands even in single quotes; use another "
                     "format, or `app run` without --file");

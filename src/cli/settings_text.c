@@ -3,21 +3,17 @@
 #include <string.h>
 
 #include "base/equal.h"
+#include "base/text/slice.h"
 #include "cli/input.h"
-
-static struct rk_bytes bytes_between(const uint8_t *begin, const uint8_t *end)
-{
-    return (struct rk_bytes){.data = begin, .size = (uint32_t)(end - begin)};
-}
 
 /* Removes the first line from *rest, which is not empty, and returns it with its line break. */
 static struct rk_bytes line_take(struct rk_bytes *rest)
 {
     const uint8_t *end = rest->data + rest->size;
     const uint8_t *newline = memchr(rest->data, '\n', rest->size);
-    const struct rk_bytes line = bytes_between(rest->data, newline != NULL ? newline + 1 : end);
+    const struct rk_bytes line = text_between(rest->data, newline != NULL ? newline + 1 : end);
 
-    *rest = bytes_between(line.data + line.size, end);
+    *rest = text_between(line.data + line.size, end);
     return line;
 }
 
@@ -28,7 +24,7 @@ static struct rk_bytes export_skip(struct rk_bytes line)
 
     return text.size > size && memcmp(text.data, "export", size) == 0 &&
                    (text.data[size] == ' ' || text.data[size] == '\t')
-               ? bytes_between(text.data + size, line.data + line.size)
+               ? text_between(text.data + size, line.data + line.size)
                : line;
 }
 
@@ -37,10 +33,10 @@ static bool line_sets(struct rk_bytes line, const char *name, struct rk_bytes *r
     const uint8_t *equals = memchr(line.data, '=', line.size);
 
     if (equals == NULL ||
-        !rk_bytes_equal_text(input_trim(export_skip(bytes_between(line.data, equals))), name)) {
+        !rk_bytes_equal_text(input_trim(export_skip(text_between(line.data, equals))), name)) {
         return false;
     }
-    *ret_value = input_trim(bytes_between(equals + 1, line.data + line.size));
+    *ret_value = input_trim(text_between(equals + 1, line.data + line.size));
     return true;
 }
 
@@ -55,8 +51,8 @@ static struct rk_bytes value_unwrap(struct rk_bytes value)
     if (end == NULL) {
         return value;
     }
-    return is_quoted ? bytes_between(value.data + 1, end)
-                     : input_trim(bytes_between(value.data, end));
+    return is_quoted ? text_between(value.data + 1, end)
+                     : input_trim(text_between(value.data, end));
 }
 
 bool settings_text_get(struct rk_bytes text, const char *name, char *ret, size_t ret_size)

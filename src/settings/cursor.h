@@ -5,7 +5,7 @@
 #ifndef RK_SETTINGS_CURSOR_H
 #define RK_SETTINGS_CURSOR_H
 
-#include "base/bytes.h"
+#include "base/text/slice.h"
 
 #define CURSOR_BLANKS   " \t\f"
 #define CURSOR_DIGITS   "0123456789"
@@ -31,17 +31,5 @@ bool cursor_accept(struct text_cursor *cursor, const char *text);
 struct rk_bytes cursor_span(struct text_cursor *cursor, const char *set);
 /* Moves to the next line, and returns the rest of this one without its line ending. */
 struct rk_bytes cursor_take_line(struct text_cursor *cursor);
-
-static inline bool text_contains(struct rk_bytes text, const char *part)
-{
-    return text.size > 0 && memmem(text.data, text.size, part, strlen(part)) != NULL;
-}
-
-static inline bool text_ends_with(struct rk_bytes text, const char *end)
-{
-    const size_t size = strlen(end);
-
-    return text.size >= size && memcmp(text.data + text.size - size, end, size) == 0;
-}
 
 #endif

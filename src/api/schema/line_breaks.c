@@ -5,16 +5,12 @@
 #include "api/body.h"
 #include "api/request.h"
 #include "api/router.h"
+#include "base/text/slice.h"
 #include "schema/text.h"
 #include "settings/settings.h"
 #include "statemachine/apps/apps.h"
 
 enum { APPS_EXAMINED_MAX = 2000 };
-
-static bool has_byte(struct rk_bytes text, char byte)
-{
-    return text.size > 0 && memchr(text.data, byte, text.size) != NULL;
-}
 
 bool line_breaks_may_be_lost(const struct api_call *call)
 {
@@ -22,7 +18,7 @@ bool line_breaks_may_be_lost(const struct api_call *call)
 
     return request->method == HTTP_PUT && request->body.size > 0 &&
            strcmp(call->route->path, "/v1/kv/") == 0 && body_has_type(request, BODY_FORM_TYPE) &&
-           !has_byte(request->body, '\n') && !has_byte(request->body, '\r');
+           !text_has_byte(request->body, '\n') && !text_has_byte(request->body, '\r');
 }
 
 static bool is_comment_with_settings(struct rk_bytes text, enum settings_format format)
@@ -35,7 +31,7 @@ static bool is_comment_with_settings(struct rk_bytes text, enum settings_format 
     if (format == SETTINGS_PROPERTIES) {
         return text_take(&text, "#") || text_take(&text, "!");
     }
-    return text_take(&text, "#") && has_byte(text, format == SETTINGS_YAML ? ':' : '=');
+    return text_take(&text, "#") && text_has_byte(text, format == SETTINGS_YAML ? ':' : '=');
 }
 
 struct search {

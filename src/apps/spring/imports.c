@@ -4,6 +4,7 @@
 #include "apps/spring/property.h"
 #include "base/assert.h"
 #include "base/equal.h"
+#include "base/text/slice.h"
 #include "schema/text.h"
 
 enum { LOCATION_STEPS = 60 };
@@ -33,11 +34,6 @@ static struct location *locations_of(const struct imports *it)
 static size_t locations_count(const struct imports *it)
 {
     return it->locations.size / sizeof(struct location);
-}
-
-static bool has_text(struct rk_bytes text, const char *wanted)
-{
-    return text.size > 0 && memmem(text.data, text.size, wanted, strlen(wanted)) != NULL;
 }
 
 /* ---- reading ---- */
@@ -112,13 +108,13 @@ static bool value_read(struct imports *it, const struct spring_value *value)
         for (uint32_t i = node->count; is_read && i-- > 0;) {
             const struct document_node *item = &node->items[i];
             if (item->count == 0) {
-                it->needs_list |= has_text(item->text, ",") || has_text(item->text, "${");
+                it->needs_list |= text_contains(item->text, ",") || text_contains(item->text, "${");
                 is_read = location_add(it, value, item->text);
             }
         }
         return is_read;
     }
-    it->expanded = has_text(node->text, "${") ? value : it->expanded;
+    it->expanded = text_contains(node->text, "${") ? value : it->expanded;
     for (struct rk_bytes list = node->text; is_read && list.size > 0;) {
         is_read = location_add(it, value, spring_trim(last_take(&list, ',')));
     }

@@ -4,6 +4,7 @@
 
 #include "base/net/http_status.h"
 #include "base/text/json_read.h"
+#include "base/text/slice.h"
 #include "cli/kv/kv_file.h"
 
 enum {
@@ -42,11 +43,6 @@ static struct rk_bytes scope_name(const struct rk_json_value *value)
                : (struct rk_bytes){.size = 0};
 }
 
-static bool mentions(struct rk_bytes element, const char *text)
-{
-    return memmem(element.data, element.size, text, strlen(text)) != NULL;
-}
-
 /* An agent of Consul Enterprise lists the keys of its own partition, which need not be the default one. */
 static bool count_if_foreign(struct inventory *inventory, struct rk_bytes element)
 {
@@ -56,7 +52,7 @@ static bool count_if_foreign(struct inventory *inventory, struct rk_bytes elemen
     struct rk_json_fault fault;
 
     /* The search spares other editions a second parse of every key. */
-    if ((!mentions(element, "\"Namespace\"") && !mentions(element, "\"Partition\"")) ||
+    if ((!text_contains(element, "\"Namespace\"") && !text_contains(element, "\"Partition\"")) ||
         rk_json_read(element, &object, &fault) != RK_OK) {
         return false;
     }

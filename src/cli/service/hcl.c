@@ -4,6 +4,7 @@
 
 #include "base/ascii.h"
 #include "base/buf.h"
+#include "base/text/slice.h"
 #include "base/utf8.h"
 
 enum { NUMBER_SIZE_MAX = 64 };
@@ -223,11 +224,6 @@ static json_t *string_parse(struct parser *parser)
     return parser->is_json ? json_string_parse(parser) : hcl_string_parse(parser);
 }
 
-static struct rk_bytes bytes_between(const uint8_t *begin, const uint8_t *end)
-{
-    return (struct rk_bytes){.data = begin, .size = (uint32_t)(end - begin)};
-}
-
 static struct rk_bytes word_take(struct parser *parser)
 {
     const uint8_t *begin = parser->at;
@@ -235,7 +231,7 @@ static struct rk_bytes word_take(struct parser *parser)
     while (is_word_byte(peek(parser))) {
         parser->at++;
     }
-    return bytes_between(begin, parser->at);
+    return text_between(begin, parser->at);
 }
 
 /* Copies `lines`, each of which ends with a newline, without `indent`. Returns false if a line lacks it. */
@@ -265,13 +261,13 @@ static json_t *heredoc_parse(struct parser *parser)
         return fail(parser, line, "expected a marker and the end of the line after <<");
     }
     for (const uint8_t *begin = parser->at; parser->at < parser->end; next(parser)) {
-        const struct rk_bytes lines = bytes_between(begin, parser->at);
+        const struct rk_bytes lines = text_between(begin, parser->at);
         while (is_in(peek(parser), " \t")) {
             parser->at++;
         }
-        const struct rk_bytes indent = bytes_between(begin + lines.size, parser->at);
+        const struct rk_bytes indent = text_between(begin + lines.size, parser->at);
         line_skip(parser);
-        const struct rk_bytes rest = bytes_between(indent.data + indent.size, parser->at);
+        const struct rk_bytes rest = text_between(indent.data + indent.size, parser->at);
         if (rest.size != marker.size || memcmp(rest.data, marker.data, marker.size) != 0) {
             continue;
         }

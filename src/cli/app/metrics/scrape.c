@@ -3,6 +3,7 @@
 #include "base/array.h"
 #include "base/equal.h"
 #include "base/min.h"
+#include "base/text/slice.h"
 #include "base/time_units.h"
 #include "cli/app/metrics/coverage.h"
 
@@ -56,11 +57,6 @@ struct family {
     struct scrape scrape;
 };
 
-static bool has_suffix(struct rk_bytes text, const char *suffix)
-{
-    return series_text_trim(text, suffix).size < text.size;
-}
-
 static bool is_named(struct rk_bytes name, struct rk_bytes base, const char *suffix)
 {
     return base.size > 0 && rk_bytes_has_prefix(name, base) &&
@@ -81,10 +77,10 @@ static struct rk_bytes line_take(struct rk_bytes *text)
 
 static double unit_us(struct rk_bytes name)
 {
-    if (has_suffix(name, "_microseconds")) {
+    if (text_ends_with(name, "_microseconds")) {
         return 1;
     }
-    return has_suffix(name, "_milliseconds") || has_suffix(name, "_ms") ||
+    return text_ends_with(name, "_milliseconds") || text_ends_with(name, "_ms") ||
                    rk_bytes_equal_text(name, "http_server_duration")
                ? US_PER_MS
                : US_PER_S;
@@ -316,21 +312,16 @@ static void family_take(const struct family *family, const struct scrape_rules *
     sum_add(&ret->sums[SCRAPE_ERRORS], ret->has_http_status ? (double)family->unanswered : 0);
 }
 
-static bool contains(struct rk_bytes text, const char *word)
-{
-    return memmem(text.data, text.size, word, strlen(word)) != NULL;
-}
-
 /* Whether a sample of any metric proves that the program has served users. A selected metric may leave out probes that
  * another one counts, so with a selector only a visible route is proof. */
 static bool shows_traffic(const struct scrape_rules *rules, const struct series *series)
 {
     const enum route_kind route = labels_route(series, &rules->paths);
 
-    return (has_suffix(series->name, "_count") || has_suffix(series->name, "_total")) &&
+    return (text_ends_with(series->name, "_count") || text_ends_with(series->name, "_total")) &&
            (labels_http_status(series) != NULL || labels_grpc_code(series).size > 0) &&
-           !contains(series->name, "client") && !contains(series->name, "promhttp_") &&
-           !contains(series->name, "_active_") &&
+           !text_contains(series->name, "client") && !text_contains(series->name, "promhttp_") &&
+           !text_contains(series->name, "_active_") &&
            (route == ROUTE_TRAFFIC ||
             (route == ROUTE_HIDDEN && !selector_is_given(&rules->requests)));
 }
