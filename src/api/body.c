@@ -1,11 +1,11 @@
 #include "api/body.h"
 
+#include <inttypes.h>
 #include <string.h>
 #include <strings.h>
 
-#include <inttypes.h>
-
 #include "api/answer.h"
+#include "api/record_json.h"
 #include "base/text/json_usage.h"
 
 void body_append_fault(const struct rk_json_fault *fault, struct rk_buf *text)
@@ -28,6 +28,17 @@ bool body_read(const struct api_call *call, struct http_response *response,
     rk_buf_append_text(&response->body, "Request decode failed: ");
     body_append_fault(&fault, &response->body);
     return false;
+}
+
+bool body_read_object(const struct api_call *call, struct http_response *response,
+                      struct rk_json_value *ret)
+{
+    if (call->request->body.size > BODY_OBJECT_SIZE_MAX) {
+        answer_text(response, 413, "Request body too large");
+        return false;
+    }
+    return body_read(call, response, ret) &&
+           (ret->kind == RK_JSON_OBJECT || record_fault(response, "the body", "must be an object"));
 }
 
 bool body_has_type(const struct http_request *request, const char *type)

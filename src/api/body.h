@@ -14,6 +14,11 @@
 RK_MUST_USE bool body_read(const struct api_call *call, struct http_response *response,
                            struct rk_json_value *ret);
 
+/* The same for the catalog and agent routes. Also responds with 413 to a larger body, and with 400 to one that is not an object. */
+enum { BODY_OBJECT_SIZE_MAX = 512 * 1024 };
+RK_MUST_USE bool body_read_object(const struct api_call *call, struct http_response *response,
+                                  struct rk_json_value *ret);
+
 /* Appends the cause and position of a JSON syntax error. */
 void body_append_fault(const struct rk_json_fault *fault, struct rk_buf *text);
 

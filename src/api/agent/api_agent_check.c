@@ -20,18 +20,7 @@
 #include "base/utf8.h"
 #include "registry/check.h"
 
-enum { BODY_SIZE_MAX = 512 * 1024, NAME_SIZE_MAX = 1024 };
-
-static bool body_take(const struct api_call *call, struct http_response *response,
-                      struct rk_json_value *ret)
-{
-    if (call->request->body.size > BODY_SIZE_MAX) {
-        answer_text(response, 413, "Request body too large");
-        return false;
-    }
-    return body_read(call, response, ret) &&
-           (ret->kind == RK_JSON_OBJECT || record_fault(response, "the body", "must be an object"));
-}
+enum { NAME_SIZE_MAX = 1024 };
 
 /* Parses a status name. Returns 0 if it is invalid. */
 static uint32_t status_of(struct rk_bytes word)
@@ -75,7 +64,7 @@ static enum api_action check_register_begin(struct api_call *call, const struct 
     struct host host;
     enum api_action action = API_RESPOND;
 
-    if (!host_find(call, node, response, &host) || !body_take(call, response, &body) ||
+    if (!host_find(call, node, response, &host) || !body_read_object(call, response, &body) ||
         !head_check(&body, response)) {
         return API_RESPOND;
     }
@@ -205,13 +194,13 @@ static enum api_action update_begin(struct api_call *call, const struct node_vie
     struct rk_buf output;
     enum api_action action = API_RESPOND;
 
-    if (!body_take(call, response, &body)) {
+    if (!body_read_object(call, response, &body)) {
         return API_RESPOND;
     }
     const struct rk_json_value status = record_pick(&body, "Status", NULL);
     const struct rk_json_value text = record_pick(&body, "Output", NULL);
     rk_buf_init(&word, NAME_SIZE_MAX);
-    rk_buf_init(&output, BODY_SIZE_MAX);
+    rk_buf_init(&output, BODY_OBJECT_SIZE_MAX);
     if (record_text_take(&status, "Status", &word, response) &&
         record_text_take(&text, "Output", &output, response)) {
         const uint32_t known = status_of(rk_buf_bytes(&word));

@@ -19,20 +19,9 @@
 #include "api/request.h"
 #include "api/router.h"
 
-enum { BODY_SIZE_MAX = 512 * 1024, HASH_TEXT_SIZE = 17 };
+enum { HASH_TEXT_SIZE = 17 };
 
 /* --- register --- */
-
-static bool body_take(const struct api_call *call, struct http_response *response,
-                      struct rk_json_value *ret)
-{
-    if (call->request->body.size > BODY_SIZE_MAX) {
-        answer_text(response, 413, "Request body too large");
-        return false;
-    }
-    return body_read(call, response, ret) &&
-           (ret->kind == RK_JSON_OBJECT || record_fault(response, "the body", "must be an object"));
-}
 
 static bool name_check(const struct rk_json_value *body, struct http_response *response)
 {
@@ -65,7 +54,7 @@ static enum api_action service_register_begin(struct api_call *call, const struc
     struct host host;
     enum api_action action = API_RESPOND;
 
-    if (!host_find(call, node, response, &host) || !body_take(call, response, &body) ||
+    if (!host_find(call, node, response, &host) || !body_read_object(call, response, &body) ||
         !name_check(&body, response)) {
         return API_RESPOND;
     }

@@ -16,7 +16,7 @@
 #include "base/equal.h"
 #include "base/text/json_usage.h"
 
-enum { BODY_SIZE_MAX = 512 * 1024, NAME_SIZE_MAX = 1024 };
+enum { NAME_SIZE_MAX = 1024 };
 
 static bool refuse(struct http_response *response, const char *text)
 {
@@ -48,16 +48,7 @@ static bool datacenter_check(const struct api_call *call, const struct rk_json_v
 static bool body_take(const struct api_call *call, struct http_response *response,
                       struct rk_json_value *ret)
 {
-    if (call->request->body.size > BODY_SIZE_MAX) {
-        answer_text(response, 413, "Request body too large");
-        return false;
-    }
-    if (!body_read(call, response, ret)) {
-        return false;
-    }
-    return (ret->kind == RK_JSON_OBJECT ||
-            record_fault(response, "the body", "must be an object")) &&
-           datacenter_check(call, ret, response);
+    return body_read_object(call, response, ret) && datacenter_check(call, ret, response);
 }
 
 static bool node_name_take(const struct rk_json_value *body, struct rk_buf *ret,
@@ -282,7 +273,7 @@ static bool field_examine(void *context, const struct rk_json_unused *field)
     if (is_array) {
         rk_json_walk_begin(&walk, &field->value);
     }
-    rk_buf_init(&text, BODY_SIZE_MAX);
+    rk_buf_init(&text, BODY_OBJECT_SIZE_MAX);
     do {
         rk_buf_reset(&text);
         it->is_narrower = value.kind == RK_JSON_NUMBER
