@@ -2,7 +2,6 @@
 
 #include <stdio.h>
 #include <string.h>
-#include <strings.h>
 
 #include "api/duration_hints.h"
 #include "api/request.h"
@@ -145,13 +144,8 @@ static void add_about(struct api_call *call, enum api_parameter parameter, const
 /* A misspelled `false` extends a delete, an erasure or a revert to the whole prefix. */
 static bool recurse_is_doubtful(const struct api_call *call, const char *value)
 {
-    static const char *const yes[] = {"", "1", "t", "true", "y", "yes", "on"};
-    bool is_doubtful = call->route->method != HTTP_GET || call->parameters.to != NULL;
-
-    for (size_t i = 0; i < RK_COUNT_OF(yes); i++) {
-        is_doubtful = is_doubtful && strcasecmp(value, yes[i]) != 0;
-    }
-    return is_doubtful;
+    return (call->route->method != HTTP_GET || call->parameters.to != NULL) &&
+           parameter_flag_word(value) != FLAG_WORD_YES;
 }
 
 static void check_value(struct api_call *call, enum api_parameter parameter, const char *value,
