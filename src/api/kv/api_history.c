@@ -7,6 +7,7 @@
 #include "api/app_access.h"
 #include "api/body.h"
 #include "api/kv/history_point.h"
+#include "api/kv/kv_scope.h"
 #include "api/propose.h"
 #include "api/record_json.h"
 #include "api/router.h"
@@ -59,12 +60,12 @@ static void warn_of_earlier_name(void *context, struct rk_bytes name)
 static enum api_action forget_begin(struct api_call *call, const struct node_view *node,
                                     struct http_response *response)
 {
-    const struct sm_versions_scope scope = history_scope(call);
+    const struct sm_versions_scope scope = kv_scope(call);
     const struct sm_command command = {.type = SM_COMMAND_KV_FORGET,
                                        .forget = {.key = scope.key, .is_prefix = scope.is_prefix}};
 
     (void)node;
-    if (!history_scope_check(call, response)) {
+    if (!kv_scope_check(call, response)) {
         return API_RESPOND;
     }
     /* This node may not know yet that history was enabled, or that the key was renamed. */

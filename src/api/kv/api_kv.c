@@ -11,6 +11,7 @@
 #include "api/kv/kv_derived.h"
 #include "api/kv/kv_etag.h"
 #include "api/kv/kv_patch.h"
+#include "api/kv/kv_scope.h"
 #include "api/propose.h"
 #include "api/read_options.h"
 #include "api/readable.h"
@@ -207,7 +208,7 @@ static enum api_action prefix_delete_begin(struct api_call *call, struct http_re
     const struct sm_command command = {.type = SM_COMMAND_KV_DELETE_PREFIX,
                                        .delete_prefix = {.prefix = request_key(call)}};
 
-    return history_scope_check(call, response)
+    return kv_scope_check(call, response)
                ? validator_propose(call, &command, command.delete_prefix.prefix.size, response)
                : API_RESPOND;
 }

@@ -4,6 +4,7 @@
 #include "api/answer_list.h"
 #include "api/kv/api_kv.h"
 #include "api/kv/history_point.h"
+#include "api/kv/kv_scope.h"
 #include "api/propose.h"
 #include "api/router.h"
 #include "api/schema/validator.h"
@@ -58,7 +59,7 @@ static bool request_check(const struct api_call *call, struct http_response *res
         answer_text(response, 400, "Invalid start-after: it is longer than any key");
         return false;
     }
-    return history_scope_check(call, response) &&
+    return kv_scope_check(call, response) &&
            history_point_parse(call, API_PARAMETER_to, &to, response);
 }
 
@@ -246,8 +247,7 @@ static enum api_action batch_begin(struct api_call *call, struct http_response *
     if (!call->parameters.recurse || (call->parameters.given & PARAMETER(revert_cas)) == 0) {
         return answer_text(response, 400, "Missing ?to, or for a batch ?recurse and ?cas");
     }
-    if (!history_scope_check(call, response) ||
-        !access_may_do(call->access, call->root, &command)) {
+    if (!kv_scope_check(call, response) || !access_may_do(call->access, call->root, &command)) {
         return API_RESPOND;
     }
     revert->guard = call->parameters.revert_cas;

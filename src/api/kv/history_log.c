@@ -7,6 +7,7 @@
 #include "api/kv/api_kv.h"
 #include "api/kv/history_lookahead.h"
 #include "api/kv/history_point.h"
+#include "api/kv/kv_scope.h"
 #include "api/paging.h"
 #include "base/heap.h"
 #include "base/le.h"
@@ -78,7 +79,7 @@ static bool query_take(const struct api_call *call, struct rk_buf *cursor,
         return false;
     }
     *ret = (struct sm_versions_query){
-        .scope = history_scope(call),
+        .scope = kv_scope(call),
         .reader = call->access != NULL ? &call->access->token.rights : NULL,
         .since_index = since.index,
         .since_wall_ms = since.wall_ms,

@@ -1,14 +1,13 @@
 #include "api/kv/history_point.h"
 
-#include <string.h>
-
 #include <inttypes.h>
+#include <string.h>
 
 #include "api/access.h"
 #include "api/answer.h"
 #include "api/kv/api_kv.h"
+#include "api/kv/kv_scope.h"
 #include "api/request.h"
-#include "api/router.h"
 #include "api/timestamp.h"
 #include "base/clock.h"
 #include "base/text/parse.h"
@@ -18,44 +17,6 @@ enum {
     TIME_TEXT_SIZE = 64,
     CLOCK_SKEW_MS = 5000, /* the present time of a client may be ahead of this node's */
 };
-
-struct sm_versions_scope history_scope(const struct api_call *call)
-{
-    return (struct sm_versions_scope){
-        .key = request_key(call), .is_prefix = call->parameters.recurse || call->parameters.keys};
-}
-
-/* Unknown parameters are ignored, so a write with ?recurse&prefix=app/ would affect every key. */
-static bool has_prefix_in_query(const struct api_call *call)
-{
-    for (uint32_t i = 0; i < call->fields_count && call->route->method != HTTP_GET; i++) {
-        const char *name = call->fields[i].name;
-        if (request_strip_slashes(rk_bytes_of(call->fields[i].value)).size > 0 &&
-            (strcmp(name, "prefix") == 0 || strcmp(name, "key") == 0 ||
-             strcmp(name, "path") == 0)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-bool history_scope_check(const struct api_call *call, struct http_response *response)
-{
-    const struct sm_versions_scope scope = history_scope(call);
-
-    if (call->key.size == 0 && has_prefix_in_query(call)) {
-        answer_text(response, 400, "The key or prefix belongs in the path, not in a parameter");
-        return false;
-    }
-    if (scope.key.size > 0 || (scope.is_prefix && call->key.size == 0)) {
-        return true;
-    }
-    answer_text(response, 400,
-                scope.is_prefix
-                    ? "Keys cannot begin with a slash; to select all keys, use an empty prefix"
-                    : "Missing key name");
-    return false;
-}
 
 bool history_is_enabled(const struct sm_root *root)
 {
@@ -173,7 +134,7 @@ static bool erasures_check(const struct api_call *call, const struct sm_root *ro
     struct sm_versions_point oldest;
 
     if (parameter == API_PARAMETER_to || call->parameters.skip_erased ||
-        !sm_versions_erased_since(root, history_scope(call), index, &oldest)) {
+        !sm_versions_erased_since(root, kv_scope(call), index, &oldest)) {
         return true;
     }
     answer_gone("The history of some keys with this prefix was erased", oldest, response);
@@ -184,7 +145,7 @@ bool history_point_resolve(const struct api_call *call, const struct sm_root *ro
                            enum api_parameter parameter, raft_index *ret,
                            struct http_response *response)
 {
-    const struct sm_versions_scope scope = history_scope(call);
+    const struct sm_versions_scope scope = kv_scope(call);
     struct sm_versions_point asked;
     struct sm_versions_point found = {.index = 0};
 

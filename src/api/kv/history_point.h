@@ -10,11 +10,6 @@
 #include "api/api.h"
 #include "statemachine/versions/versions.h"
 
-/* The key in the path, which is a prefix if the request has `recurse` or `keys`. */
-struct sm_versions_scope history_scope(const struct api_call *call);
-/* Validates the key of a revert or purge. Rejects a missing key, and slashes in place of the empty prefix. */
-bool history_scope_check(const struct api_call *call, struct http_response *response);
-
 /* `root` may be NULL. */
 bool history_is_enabled(const struct sm_root *root);
 /* Responds with 409 and the command that enables the history. Returns API_RESPOND. */
