@@ -52,14 +52,15 @@ static struct timed_check get_timed_check(struct check_expiry *expiry,
     const struct timed_check check = {.item = item,
                                       .timer = check_timers_get(&expiry->timers, item),
                                       .clock = &expiry->clock,
-                                      .reap_after_ms = context->options->reap_critical_after_ms};
+                                      .reap_after_ms = context->options->reap_critical_after_ms,
+                                      .is_reap_default = context->options->is_reap_default};
     const raft_term term = context->view.hard_state.term;
     const bool is_new_term = check.timer->term != term;
     const bool is_changed = check.timer->modify_index != item->modify_index;
     const struct registry_root root = sm_registry(context->sm);
 
     check_sync_timer(&check, term);
-    check_sync_cause(&check, &root, context->options->is_reap_default);
+    check_sync_cause(&check, &root);
     if (is_new_term || is_changed || check.timer->is_awaited) {
         check_timers_set_awaited(&expiry->timers, check.timer,
                                  check_may_expire(item) &&

@@ -256,8 +256,7 @@ void check_sync_timer(const struct timed_check *check, raft_term term)
     timer->is_failing = check_is_failing(item);
 }
 
-void check_sync_cause(const struct timed_check *check, const struct registry_root *root,
-                      bool is_reap_default)
+void check_sync_cause(const struct timed_check *check, const struct registry_root *root)
 {
     const struct removal_clock *clock = check_clock_of_removal(check->clock, check->item);
     struct check_timer *timer = check->timer;
@@ -268,7 +267,8 @@ void check_sync_cause(const struct timed_check *check, const struct registry_roo
     }
     timer->refused_ms += timer->is_refused ? clock->halted_ms - timer->halted_ms : 0;
     timer->halted_ms = clock->halted_ms;
-    timer->is_spared = timer->is_failing && check_is_spared(root, check->item, is_reap_default);
+    timer->is_spared =
+        timer->is_failing && check_is_spared(root, check->item, check->is_reap_default);
     timer->is_refused =
         timer->is_failing && registry_instance_has_cause(root, check->item, REGISTRY_CAUSE_REFUSED);
 }

@@ -87,6 +87,7 @@ struct timed_check {
     struct check_timer *timer;
     const struct check_clock *clock;
     uint32_t reap_after_ms; /* the default for DeregisterCriticalServiceAfter; 0: never */
+    bool is_reap_default;   /* no setting has chosen reap_after_ms */
 };
 
 bool check_has_ttl(const struct registry_item *check);
@@ -102,8 +103,7 @@ bool check_needs_timer(const struct registry_item *check);
  * then sets timer->inherited_ms and timer->carried_ms. */
 void check_sync_timer(const struct timed_check *check, raft_term term);
 /* Call after check_sync_timer(). Applies what all checks of the instance show about the cause of the failure. */
-void check_sync_cause(const struct timed_check *check, const struct registry_root *root,
-                      bool is_reap_default);
+void check_sync_cause(const struct timed_check *check, const struct registry_root *root);
 
 void check_restart_ttl(const struct timed_check *check);
 /* The check was registered again, perhaps unchanged. Restarts its TTL and the time to its removal. */
