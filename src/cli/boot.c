@@ -7,6 +7,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/net/network.h"
+
 struct boot boot_read(void)
 {
     FILE *file = fopen("/proc/sys/kernel/random/boot_id", "re");
@@ -41,4 +43,12 @@ bool boot_is_in(struct boot boot, const char *notes)
 
     return cookie != NULL &&
            (*cookie == '\0' || boot.cookie[0] == '\0' || strcmp(cookie, boot.cookie) == 0);
+}
+
+bool boot_is_via(const char *address, const char *notes)
+{
+    char via[sizeof(" via , ") + RK_IP_TEXT_SIZE];
+
+    (void)snprintf(via, sizeof(via), " via %s, ", address);
+    return strstr(notes, via) != NULL;
 }

@@ -92,7 +92,6 @@ static bool name_check(struct call *call, const char *name, bool *ret_is_taken)
 {
     static bool was_taken;
     const char *given = getenv("RAFTKV_PROXY_NODE");
-    char source[TEXT_SIZE];
 
     call_next(call, "GET", "/v1/agent/checks", NULL);
     url_parameter(&call->url, "node", name);
@@ -103,9 +102,8 @@ static bool name_check(struct call *call, const char *name, bool *ret_is_taken)
     const char *notes = reply_text(json_object_get(call_json(call), PROXY_CHECK), "Notes");
     *ret_is_taken = false;
     if (call->response.source[0] != '\0' && !boot_is_in(boot_read(), notes)) {
-        (void)snprintf(source, sizeof(source), " via %s, ", call->response.source);
         const enum verdict verdict = proxy_ask(name, call->request.timeout_ms);
-        const bool is_elsewhere = *notes != '\0' && strstr(notes, source) == NULL;
+        const bool is_elsewhere = *notes != '\0' && !boot_is_via(call->response.source, notes);
         const bool may_yield =
             verdict == VERDICT_PENDING || given == NULL || *given == '\0' || was_taken;
         *ret_is_taken =

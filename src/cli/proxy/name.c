@@ -57,13 +57,11 @@ bool proxy_name_gain(struct proxy_name *name)
 enum proxy_name_owner proxy_name_owner(const struct proxy_name *name, const char *notes,
                                        const struct proxy_addresses *addresses, uint64_t now_ms)
 {
-    char via[PROXY_NOTES_SIZE];
-
-    (void)snprintf(via, sizeof(via), " via %s, ", addresses->stored);
     if (*notes == '\0' || *addresses->stored == '\0') {
         return PROXY_OWNER_UNKNOWN;
     }
-    if (strstr(notes, via) == NULL || strcmp(addresses->stored, addresses->current) == 0) {
+    if (!boot_is_via(addresses->stored, notes) ||
+        strcmp(addresses->stored, addresses->current) == 0) {
         return PROXY_OWNER_SELF;
     }
     return now_ms > name->taken_ms + (2 * (uint64_t)SUCCESSION_MS) ? PROXY_OWNER_ORIGINAL
