@@ -141,7 +141,7 @@ static bool has_item(const json_t *response, const char *address, const char *id
 }
 
 /* The address comes first, because an instance with that ID under the name may be the previous holder's. */
-const char *own_host_choose(struct call *call, const char *name, const char *id, bool is_check)
+struct own_host own_host_choose(struct call *call, const char *name, const char *id, bool is_check)
 {
     static char address[RK_IP_TEXT_SIZE];
     static char header[TEXT_SIZE];
@@ -149,16 +149,15 @@ const char *own_host_choose(struct call *call, const char *name, const char *id,
     bool is_taken = false;
 
     if (!name_check(call, name, &is_taken)) {
-        return NULL;
+        return (struct own_host){.node = NULL};
     }
     memcpy(address, call->response.source, sizeof(address));
     if (!is_taken && id != NULL && *address != '\0') {
         call_next(call, "GET", is_check ? "/v1/health/node/" : "/v1/catalog/node/", address);
         if (!read_send(call)) {
-            return NULL;
+            return (struct own_host){.node = NULL};
         }
         uses_address = has_item(call_json(call), address, id);
-        memcpy(call->response.source, address, sizeof(address)); /* these routes do not report it */
     }
     /* Without the header, members take the address for the name of a proxy there, which behind NAT is another machine's. */
     uses_address = uses_address || is_taken;
@@ -166,5 +165,5 @@ const char *own_host_choose(struct call *call, const char *name, const char *id,
         (void)snprintf(header, sizeof(header), PROXY_NODE_HEADER ": %s", address);
     }
     client_set_header(uses_address ? header : NULL);
-    return uses_address ? address : name;
+    return (struct own_host){.node = uses_address ? address : name, .address = address};
 }

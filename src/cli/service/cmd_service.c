@@ -14,7 +14,7 @@
 static const char *node_choose(const struct cli *cli, const struct args *args, const char *id)
 {
     struct call call = call_begin(cli, "GET", "", NULL);
-    const char *node = registration_node_choose(&call, args, id, false);
+    const char *node = registration_node_choose(&call, args, id, false).node;
 
     if (node == NULL) {
         (void)call_refused(&call);

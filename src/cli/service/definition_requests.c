@@ -53,8 +53,8 @@ static bool node_choose(struct run *run, const struct kind *kind, const json_t *
     struct call call = call_begin(run->cli, "GET", "", NULL);
     const char *instance = reply_text(definition, kind == &check_kind ? "ServiceID" : "ID");
     const bool is_check = *instance == '\0';
-    const char *node = registration_node_choose(
-        &call, run->args, is_check ? reply_text(definition, kind->id_name) : instance, is_check);
+    const char *id = is_check ? reply_text(definition, kind->id_name) : instance;
+    const char *node = registration_node_choose(&call, run->args, id, is_check).node;
 
     run->is_stopped = node == NULL;
     if (run->is_stopped) {

@@ -485,23 +485,23 @@ bool instance_locate(struct instance *instance)
     const char *name = registration_node(instance->args);
     const bool wants_name = instance->is_registered &&
                             (strcmp(instance->node, name) == 0 || is_drained(instance, name));
-    const char *node =
+    const struct own_host host =
         registration_node_choose(instance_call(instance, "GET", "", NULL), instance->args,
                                  wants_name ? NULL : instance->id, false);
 
-    if (node == NULL || strcmp(node, instance->node) == 0) {
-        return node != NULL;
+    if (host.node == NULL || strcmp(host.node, instance->node) == 0) {
+        return host.node != NULL;
     }
     /* The proxy may have moved the instance to the name. A deregistration at the address would then find it there. */
-    const bool has_left = !wants_name && strcmp(node, name) == 0 &&
-                          strcmp(instance->node, instance->call.response.source) == 0;
+    const bool has_left =
+        !wants_name && strcmp(host.node, name) == 0 && strcmp(instance->node, host.address) == 0;
     if (instance->may_be_registered && !has_left) {
         if (instance->maintenance == NULL && observe(instance).owner == OWNER_SELF) {
             instance->maintenance = json_incref(maintenance_of(instance));
         }
         (void)deregister_own(instance);
     }
-    (void)snprintf(instance->node, sizeof(instance->node), "%s", node);
+    (void)snprintf(instance->node, sizeof(instance->node), "%s", host.node);
     instance->is_registered = instance->is_registered && has_left;
     return true;
 }

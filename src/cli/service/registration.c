@@ -5,7 +5,6 @@
 
 #include "base/text/json_write.h"
 #include "cli/defaults.h"
-#include "cli/own_host.h"
 #include "cli/service/health_check.h"
 
 enum { DNS_LABEL_SIZE = 63 };
@@ -19,12 +18,13 @@ const char *registration_node(const struct args *args)
     return name != NULL ? name : host.nodename;
 }
 
-const char *registration_node_choose(struct call *call, const struct args *args, const char *id,
-                                     bool is_check)
+struct own_host registration_node_choose(struct call *call, const struct args *args, const char *id,
+                                         bool is_check)
 {
     const char *name = args->node == NULL ? defaults_machine_name(NULL) : NULL;
 
-    return name != NULL ? own_host_choose(call, name, id, is_check) : registration_node(args);
+    return name != NULL ? own_host_choose(call, name, id, is_check)
+                        : (struct own_host){registration_node(args), call->response.source};
 }
 
 bool registration_tag_next(const char **rest, struct rk_bytes *ret)

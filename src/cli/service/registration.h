@@ -4,7 +4,7 @@
 #ifndef RK_CLI_SERVICE_REGISTRATION_H
 #define RK_CLI_SERVICE_REGISTRATION_H
 
-#include "cli/call.h"
+#include "cli/own_host.h"
 
 enum { REGISTRATION_SIZE_MAX = 64 << 10 };
 
@@ -32,8 +32,8 @@ bool registration_tag_next(const char **rest, struct rk_bytes *ret);
 
 /* Returns --node, the proxy's name or the host name, because a host's address may change and it may have several. */
 const char *registration_node(const struct args *args);
-/* The same, but returns the address where own_host_choose() does, and NULL if that fails. */
-const char *registration_node_choose(struct call *call, const struct args *args, const char *id,
-                                     bool is_check);
+/* The same, but leaves the choice to own_host_choose() if the node would be the proxy's name. */
+struct own_host registration_node_choose(struct call *call, const struct args *args, const char *id,
+                                         bool is_check);
 
 #endif
