@@ -22,13 +22,13 @@ static bool connects_to_host(const struct registry_root *root, const struct regi
 {
     const struct rk_bytes id = registry_text(&check->record, REGISTRY_CHECK_SERVICE_ID);
     struct registry_target target;
-    struct registry_item instance;
+    struct registry_item instance = {.record = {.kind = REGISTRY_SERVICE}};
+    const bool has_target = registry_target_read(&check->record, &instance.record, &target);
 
-    if (!registry_get(root, REGISTRY_SERVICE, check->node, id, &instance)) {
-        instance.record = (struct registry_record){.kind = REGISTRY_SERVICE};
+    if (target.host.size == 0 && registry_get(root, REGISTRY_SERVICE, check->node, id, &instance)) {
+        (void)registry_target_read(&check->record, &instance.record, &target);
     }
-    return registry_target_read(&check->record, &instance.record, &target) &&
-           registry_host_has_address(host, target.host);
+    return has_target && registry_host_has_address(host, target.host);
 }
 
 static bool is_answered(const struct runner *runner, const struct registry_item *check,
