@@ -117,6 +117,9 @@ void field_hints_explain(const struct api_call *call, const struct rk_json_usage
 
 const char *const field_hints_parts[] = {"service", "serviceid", "servicename", "svcid",
                                          "check",   "checkid",   "checkname",   NULL};
+const char *const field_hints_prefixes[] = {
+    "key", "keybytes",  "keyprefix", "prefix", "keyname", "keypath", "name",
+    "dir", "directory", "path",      "folder", "tree",    NULL};
 
 bool field_hints_is_like(struct rk_bytes name, const char *const *names)
 {

@@ -11,7 +11,8 @@
 void field_hints_explain(const struct api_call *call, const struct rk_json_usage *usage,
                          struct http_response *response);
 
-extern const char *const field_hints_parts[]; /* names for an instance or a check of a node */
+extern const char *const field_hints_parts[];    /* names for an instance or a check of a node */
+extern const char *const field_hints_prefixes[]; /* names for a key or a prefix */
 
 /* Whether `name` is within one typo of one of `names`, which are in lower case and end with NULL. */
 bool field_hints_is_like(struct rk_bytes name, const char *const *names);

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "api/answer.h"
+#include "api/field_hints.h"
 #include "api/request.h"
 #include "api/router.h"
 
@@ -16,10 +17,12 @@ struct sm_versions_scope kv_scope(const struct api_call *call)
 static bool has_prefix_in_query(const struct api_call *call)
 {
     for (uint32_t i = 0; i < call->fields_count && call->route->method != HTTP_GET; i++) {
-        const char *name = call->fields[i].name;
-        if (request_strip_slashes(rk_bytes_of(call->fields[i].value)).size > 0 &&
-            (strcmp(name, "prefix") == 0 || strcmp(name, "key") == 0 ||
-             strcmp(name, "path") == 0)) {
+        const struct http_field *field = &call->fields[i];
+        /* ?keys resembles "key", but is a flag of listings that a client may add to any request. */
+        const bool is_flag = strcmp(field->name, "keys") == 0 &&
+                             parameter_flag_word(field->value) != FLAG_WORD_OTHER;
+        if (!is_flag && request_strip_slashes(rk_bytes_of(field->value)).size > 0 &&
+            field_hints_is_like(rk_bytes_of(field->name), field_hints_prefixes)) {
             return true;
         }
     }

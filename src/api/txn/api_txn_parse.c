@@ -274,12 +274,8 @@ static bool op_finish(struct txn_parser *parser, struct txn_op *op)
 static bool extent_check(struct txn_parser *parser, const struct rk_json_value *object,
                          const struct txn_op *op)
 {
-    static const char *const keys[] = {"key",     "keybytes", "keyprefix", "prefix",    "keyname",
-                                       "keypath", "name",     "dir",       "directory", "path",
-                                       "folder",  "tree",     NULL};
-
     return op->op.verb != SM_KV_DELETE_TREE || op->op.key.size > 0 ||
-           !field_hints_has_like(object, keys, true) ||
+           !field_hints_has_like(object, field_hints_prefixes, true) ||
            op_fault(parser, "Key is missing, and an unknown field seems to name the prefix");
 }
 

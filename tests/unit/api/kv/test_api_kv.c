@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "api/field_hints.h"
 #include "base/heap.h"
 #include "support/run.h"
 #include "unit/api/api_harness.h"
@@ -179,6 +180,47 @@ START_TEST(prefix_in_a_parameter_does_not_empty_the_store)
     expect("DELETE", "/v1/kv/?recurse&prefix=", "", 200, "true");
     expect("DELETE", "/v1/kv/?recurse&prefix=/", "", 200, "true");
     expect("GET", "/v1/kv/?keys", "", 200, "[]");
+}
+END_TEST
+
+START_TEST(parameter_that_resembles_a_prefix_does_not_empty_the_store)
+{
+    static const char *const targets[] = {
+        "/v1/kv/?recurse&dir=a/",    "/v1/kv/?recurse&Prefix=a/", "/v1/kv/?recurse&key_prefix=a/",
+        "/v1/kv/?recurse&prefxi=a/", "/v1/kv/?recurse&keys=a/",   "/v1/kv/?recurse&folder=1"};
+
+    put("/v1/kv/b", "2");
+    ck_assert_uint_eq(send_text("DELETE", targets[_i], "")->status, 400);
+    expect("GET", "/v1/kv/?keys", "", 200, "[\"b\"]");
+}
+END_TEST
+
+START_TEST(parameters_of_consul_clients_are_not_taken_for_a_prefix)
+{
+    static const char *const queries[] = {
+        "dc=dc1&ns=default&partition=default&peer=default&sameness-group=default&token=t",
+        "index=1&wait=1s&stale=true&max_stale=1s&cached=true&hash=h&filter=f",
+        "consistent=true&near=_agent&node-meta=a:b&relay-factor=1&local-only=true&connect=true",
+        "merge-central-config=true&global=true&namespace=default&datacenter=dc1&tag=t&note=n",
+        "flags=1&separator=-&raw=false&keys=false&keys=True"};
+    char target[256];
+
+    put("/v1/kv/b", "2");
+    (void)snprintf(target, sizeof(target), "/v1/kv/?recurse=true&%s", queries[_i]);
+    expect("DELETE", target, "", 200, "true");
+    expect("GET", "/v1/kv/?keys", "", 200, "[]");
+}
+END_TEST
+
+/* Covers those that a recursive delete rejects for other reasons, such as ?cas, which a revert takes. */
+START_TEST(only_three_parameters_of_the_api_resemble_a_prefix)
+{
+    for (enum api_parameter at = 0; at < API_PARAMETERS_COUNT; at++) {
+        ck_assert_msg(field_hints_is_like(rk_bytes_of(parameter_name(at)), field_hints_prefixes) ==
+                          (at == API_PARAMETER_keys || at == API_PARAMETER_used_key ||
+                           at == API_PARAMETER_name),
+                      "%s", parameter_name(at));
+    }
 }
 END_TEST
 
@@ -564,6 +606,9 @@ TEST_SUITE(api_kv)
     tcase_add_test(tcase, case_17_delete_recurse_takes_the_prefix);
     tcase_add_loop_test(tcase, false_recurse_deletes_one_key, 0, 5);
     tcase_add_test(tcase, prefix_in_a_parameter_does_not_empty_the_store);
+    tcase_add_loop_test(tcase, parameter_that_resembles_a_prefix_does_not_empty_the_store, 0, 6);
+    tcase_add_loop_test(tcase, parameters_of_consul_clients_are_not_taken_for_a_prefix, 0, 5);
+    tcase_add_test(tcase, only_three_parameters_of_the_api_resemble_a_prefix);
     tcase_add_test(tcase, false_recurse_does_not_conflict_with_cas);
     tcase_add_test(tcase, case_18_flags_hold_64_bits_and_fall_back_to_zero);
     tcase_add_test(tcase, case_19_bad_numbers_are_500_with_the_text_of_go);
