@@ -8,6 +8,7 @@
 #include "base/array.h"
 #include "base/assert.h"
 #include "base/net/http_status.h"
+#include "base/text/slice.h"
 
 enum { ALLOW_SIZE_MAX = 64 };
 
@@ -104,13 +105,6 @@ enum api_action methods_respond_other(const struct api_call *call, struct rk_byt
     return API_RESPOND;
 }
 
-static bool has_v1(struct rk_bytes path)
-{
-    static const char v1[] = "/v1/";
-
-    return memmem(path.data, path.size, v1, strlen(v1)) != NULL;
-}
-
 enum api_action methods_respond_unknown(const struct api_call *call,
                                         const struct request_target *target,
                                         struct http_response *response)
@@ -124,7 +118,7 @@ enum api_action methods_respond_unknown(const struct api_call *call,
     const struct api_route *trimmed = route_without_slash(call, target->path);
     answer_error(
         response, HTTP_STATUS_NOT_FOUND, ERROR_UNKNOWN_PATH,
-        has_v1(target->path) || trimmed != NULL
+        text_contains(target->path, "/v1/") || trimmed != NULL
             ? "Invalid URL path: not a recognized HTTP API endpoint\n"
             : "Invalid URL path: if attempting to use the HTTP API, ensure the path starts "
               "with '/v1/'\n");

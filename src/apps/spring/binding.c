@@ -7,6 +7,7 @@
 #include "apps/spring/property.h"
 #include "base/array.h"
 #include "base/equal.h"
+#include "base/text/slice.h"
 #include "schema/names.h"
 #include "schema/report.h"
 #include "schema/text.h"
@@ -36,11 +37,6 @@ static bool sort_spend(struct schema_budget *budget, size_t count, struct rk_byt
     return schema_budget_spend(budget, merger_sort_steps(count, 0) * (1 + name.size / 4));
 }
 
-static bool has_index(struct rk_bytes name)
-{
-    return memmem(name.data, name.size, "[0]", 3) != NULL;
-}
-
 static bool names_load(const struct schema *schema, struct schema_budget *budget,
                        struct rk_buf *ret, struct schema_violation *violation)
 {
@@ -67,7 +63,7 @@ static bool names_load(const struct schema *schema, struct schema_budget *budget
         qsort(names, count, sizeof(*names), name_compare);
     }
     for (size_t i = 0; at == NULL && i < count; i++) {
-        if (has_index(names[i].text)) {
+        if (text_contains(names[i].text, "[0]")) {
             at = &names[i];
             problem = "a list is an array; describe it with \"items\"";
         } else if (i > 0 && name_compare(&names[i - 1], &names[i]) == 0 &&
