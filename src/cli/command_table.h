@@ -281,10 +281,10 @@
       "the differences atomically.")                                                               \
     X("kv", "revert", 1, 1,                                                                        \
       ARGS_LIST(ARGS_RECURSE, ARGS_TO, ARGS_YES, ARGS_DRY_RUN, ARGS_BATCHES, ARGS_MESSAGE,         \
-                ARGS_STRICT),                                                                      \
+                ARGS_STRICT, ARGS_SHOW_SECRETS),                                                   \
       cmd_kv_revert,                                                                               \
-      "KEY [--recurse] --to POINT [--yes | --dry-run] [--strict] [--batches] [-m TEXT]",           \
-      "Roll a key or folder back to an earlier state.")                                            \
+      "KEY [--recurse] [--to POINT] [--yes | --dry-run] [--strict] [--batches] [-m TEXT]",         \
+      "Undo the last change of a key or folder, or roll it back to an earlier state.")             \
     X("kv", "forget", 1, 1, ARGS_LIST(ARGS_RECURSE, ARGS_YES), cmd_kv_forget,                      \
       "KEY [--recurse] [--yes]",                                                                   \
       "Permanently erase the history of a key or folder. Current values are kept.")                \

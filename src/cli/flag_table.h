@@ -460,7 +460,8 @@
           USES(IN("kv diff",                                                                       \
                   "State to compare with: an index, an RFC 3339 time, or an age such as 1h."),     \
                IN("kv revert",                                                                     \
-                  "State to revert to: an index, an RFC 3339 time, or an age such as 1h.")))       \
+                  "State to revert to: an index, an RFC 3339 time, or an age such as 1h "          \
+                  "(default: the state before the last change).")))                                \
     VALUE(TO_VERSION, "to", "VERSION", NUMBER, to_version,                                         \
           "Number of the version to restore (default: the previous stable version).")              \
     VALUE(TRAFFIC_INTERVAL, "traffic-interval", "TIME", NAME, traffic_interval,                    \

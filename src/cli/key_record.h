@@ -18,6 +18,11 @@ struct key_record {
     bool is_too_large; /* in a migration: the value exceeds RaftKV's limit, and `value` is empty */
 };
 
+/* The commands differ in how they name all keys, so each of them gives the whole rule. */
+#define KEY_ADVICE_FOR_ALL                                                                       \
+    "to select all keys, pass --recurse with / to kv log, diff, revert and forget, but with '' " \
+    "to kv delete"
+
 /* Makes "app/" of "app", "/app" or "app/", so that the prefix does not include "app2/". The whole store is "".
  * Returns false if the result is longer than a key. */
 RK_MUST_USE bool key_folder_prefix(const char *typed, char ret[static RK_KEY_SIZE_MAX + 1]);

@@ -14,9 +14,9 @@ static uint32_t word_distance(const char *typed, const char *word)
 {
     /* Going by spelling alone, `kv set` would be corrected to `kv get`. */
     static const char *const synonyms[][2] = {
-        {"set", "put"},         {"put", "set"},    {"ls", "list"},       {"mv", "rename"},
-        {"rm", "delete"},       {"rm", "remove"},  {"remove", "delete"}, {"delete", "remove"},
-        {"backup", "snapshot"}, {"history", "log"}};
+        {"set", "put"},         {"put", "set"},     {"ls", "list"},       {"mv", "rename"},
+        {"rm", "delete"},       {"rm", "remove"},   {"remove", "delete"}, {"delete", "remove"},
+        {"backup", "snapshot"}, {"history", "log"}, {"undo", "revert"},   {"rollback", "revert"}};
     const size_t size = strlen(typed);
 
     for (size_t i = 0; i < RK_COUNT_OF(synonyms); i++) {

@@ -3,7 +3,9 @@
 
 #include "base/net/http_status.h"
 #include "cli/confirm.h"
+#include "cli/history/cmd_kv_diff.h"
 #include "cli/history/history_call.h"
+#include "cli/history/log_cells.h"
 #include "cli/history/revert_batches.h"
 #include "cli/output.h"
 #include "cli/preview/key_plan.h"
@@ -22,6 +24,7 @@ struct revert {
     const struct args *args;
     struct revert_progress progress; /* `to` is resolved to an index by the first response */
     json_t *changes;
+    json_t *last_change; /* the version to undo, or NULL with --to */
     uint64_t to_index;
     struct preview preview;
     uint64_t counts[ACTIONS_COUNT];
@@ -301,29 +304,111 @@ static void result_print(const struct revert *revert, bool is_applied)
     }
 }
 
+/* Returns the index of the newest version, or 0 if there is none that can be undone or the request fails. */
+static uint64_t last_change_read(struct history_call *call)
+{
+    rk_buf_reset(&call->http.cursor);
+    if (!history_call_versions(call, NULL, 1)) {
+        return 0;
+    }
+    rk_buf_reset(&call->http.cursor);
+    const json_t *version = json_array_get(call->http.json, 0);
+    const bool is_recorded =
+        *reply_text(version, "Time") != '\0' && !reply_is_true(version, "ValueMissing");
+    return is_recorded ? reply_take_number(version, "Index") : 0;
+}
+
+/* Without --to, plans a revert to the index before the newest version. */
+static bool undo_plan_read(struct revert *revert)
+{
+    struct history_call *call = &revert->call;
+    const uint64_t index = last_change_read(call);
+
+    if (index == 0) {
+        if (json_array_size(call->http.json) > 0) {
+            cli_note(call->http.cli,
+                     "the last write is not in the history, or comes from a restored backup");
+        } else if (history_call_is_empty(call)) {
+            history_call_miss_report(call, "the history has no change");
+        }
+        return false;
+    }
+    revert->last_change = json_incref(json_array_get(call->http.json, 0));
+    revert->progress.to = point_of_index(index - 1);
+    if (!plan_read(revert)) {
+        return false;
+    }
+    /* The plan would also undo a write that came after the lookup. Its guard rejects only later ones. */
+    if (last_change_read(call) != index) {
+        cli_note(call->http.cli, "there may be a newer change; nothing was written");
+        return false;
+    }
+    return true;
+}
+
+/* Prints the newest version, and what `kv diff --since` prints for the target of the revert. */
+static bool last_change_print(const struct revert *revert, FILE *file)
+{
+    const json_t *version = revert->last_change;
+    struct cli cli = *revert->call.http.cli;
+    struct args args = *revert->args;
+
+    fprintf(file, "Last change: index %llu, ", (unsigned long long)revert->to_index + 1);
+    log_cells_field(file, version, "Cause");
+    fputs(" at ", file);
+    log_cells_field(file, version, "Time");
+    fputs(" by ", file);
+    log_cells_attribution(file, version);
+    cli.out = file;
+    args.json = false;
+    args.since = revert->progress.to;
+    args.given[ARGS_SINCE] = args.since.text;
+    return revert->progress.planned > SHOWN_MAX || cmd_kv_diff(&cli, &args) == CLI_DONE;
+}
+
+/* Explains a plan that changes nothing. Returns false if that is a failure. */
+static bool idle_plan_explain(struct revert *revert)
+{
+    const struct cli *cli = revert->call.http.cli;
+    const unsigned long long index = revert->to_index;
+
+    if (revert->last_change != NULL) {
+        cli_note(cli, "the last change has no key that can be reverted");
+    } else if (index > 0 && last_change_read(&revert->call) == index) {
+        cli_note(cli,
+                 "index %llu is the last change, and --to keeps the write that it names; to undo "
+                 "that write, pass --to %llu, or omit --to",
+                 index, index - 1);
+    } else if (json_array_size(revert->changes) == 0) {
+        history_call_miss_report(&revert->call, "the plan has no change");
+    }
+    return revert->last_change == NULL;
+}
+
 static enum cli_exit revert_run(struct revert *revert)
 {
     const struct args *args = revert->args;
     const struct cli *cli = revert->call.http.cli;
 
-    if (!names_no_folder(&revert->call) || !plan_read(revert) ||
+    if (!names_no_folder(&revert->call) ||
+        !(args_has(args, ARGS_TO) ? plan_read(revert) : undo_plan_read(revert)) ||
         (json_array_size(revert->changes) == 0 && !empty_plan_is_valid(&revert->call))) {
         return CLI_REFUSED;
     }
     const bool applies = revert->progress.planned > 0 && !args_has(args, ARGS_DRY_RUN);
-    if (!args->json) {
-        plan_print(revert, cli->out);
-    } else if (applies && !args_has(args, ARGS_YES)) {
-        plan_print(revert, cli->err);
+    if (!args->json || (applies && !args_has(args, ARGS_YES))) {
+        FILE *file = args->json ? cli->err : cli->out;
+        if (revert->last_change != NULL && !last_change_print(revert, file)) {
+            return CLI_REFUSED;
+        }
+        plan_print(revert, file);
     }
     if (fflush(cli->out) != 0 || ferror(cli->out) != 0) {
         return cli_fail(cli, CLI_REFUSED, "cannot print the plan; nothing was written");
     }
-    if (json_array_size(revert->changes) == 0) {
-        history_call_miss_report(&revert->call, "the plan has no change");
-    }
     /* An atomic revert needs no precheck, because the server rejects it as a whole. */
-    if ((args_has(args, ARGS_DRY_RUN, ARGS_BATCHES) && !plan_is_valid(revert)) ||
+    if ((revert->progress.planned == 0 && !idle_plan_explain(revert)) ||
+        (args_has(args, ARGS_DRY_RUN, ARGS_BATCHES) && !plan_is_valid(revert)) ||
         (args_has(args, ARGS_DRY_RUN, ARGS_STRICT) && !apps_check(revert))) {
         result_print(revert, false);
         return CLI_REFUSED;
@@ -344,9 +429,6 @@ enum cli_exit cmd_kv_revert(struct cli *cli, const struct args *args)
 {
     struct revert revert = {.args = args, .progress.to = args->to};
 
-    if (!args_has(args, ARGS_TO)) {
-        return cli_usage(cli, args);
-    }
     if (!history_call_init(&revert.call, cli, args)) {
         return CLI_USAGE;
     }
@@ -355,6 +437,7 @@ enum cli_exit cmd_kv_revert(struct cli *cli, const struct args *args)
     const enum cli_exit result = revert_run(&revert);
     preview_done(&revert.preview);
     json_decref(revert.changes);
+    json_decref(revert.last_change);
     call_done(&revert.call.http);
     return result;
 }

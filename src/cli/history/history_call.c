@@ -24,7 +24,7 @@ bool history_call_init(struct history_call *call, const struct cli *cli, const s
     }
     /* An unset shell variable must not select the whole store. */
     if (*key == '\0' && (!call->is_recursive || (args->words_count > 2 && *typed == '\0'))) {
-        cli_note(cli, "the key is empty; to include all keys, pass / --recurse");
+        cli_note(cli, "the key is empty; " KEY_ADVICE_FOR_ALL);
         return false;
     }
     call->http = call_begin(cli, "GET", "", NULL);

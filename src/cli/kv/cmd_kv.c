@@ -12,6 +12,7 @@
 #include "cli/confirm.h"
 #include "cli/history/history_support.h"
 #include "cli/input.h"
+#include "cli/key_record.h"
 #include "cli/kv/dry_run.h"
 #include "cli/kv/hotfix.h"
 #include "cli/kv/kv_write.h"
@@ -35,6 +36,51 @@ static void unread_input_warn(const struct cli *cli)
     }
 }
 
+/* Prints the command that restores the value at `index`, if its plan shows that it would. */
+static void undo_print(const struct cli *cli, const char *key, uint64_t index)
+{
+    struct call call = call_begin(cli, "GET", "/v1/history/revert/", key);
+
+    url_number(&call.url, "to", index);
+    /* `kv revert` takes a name that ends with a slash for a folder. */
+    if (key[strlen(key) - 1] != '/' && call_send(&call) &&
+        strcmp(
+            reply_text(json_array_get(json_object_get(call_json(&call), "Changes"), 0), "Action"),
+            "update") == 0) {
+        fputs("raftkv: kv put: to undo that, run: raftkv kv revert '", cli->err);
+        fputs(*key == '-' ? "/" : "", cli->err); /* or it would be a flag */
+        for (; *key != '\0'; key++) {
+            fputs(*key == '\'' ? "'\\''" : (const char[]){*key, '\0'}, cli->err);
+        }
+        fprintf(cli->err, "' --to %llu\n", (unsigned long long)index);
+    }
+    call_done(&call);
+}
+
+/* A missing value is often an unset variable. The key is read first, because the history may not have its old value. */
+static enum cli_exit put_without_value(struct call write, const struct args *args)
+{
+    const struct cli *cli = write.cli;
+    const char *key = write.name + strspn(write.name, "/");
+    struct call read = call_begin(cli, "GET", "/v1/kv/", key);
+    const json_t *old = call_send(&read) ? json_array_get(call_json(&read), 0) : NULL;
+    uint64_t before = reply_take_number(old, "ModifyIndex");
+    enum cli_exit result;
+
+    if (args_has(args, ARGS_NOW)) {
+        result = hotfix_run(write, args);
+    } else {
+        result = kv_write_send(&write, args);
+        before = write.response.index > 0 ? write.response.index - 1 : before;
+        call_done(&write);
+    }
+    if ((result == CLI_DONE || result == CLI_INCOMPLETE) && reply_bytes(old, "Value").size > 0) {
+        cli_note(cli, "warning: no value was given, so an empty value has replaced the old one");
+        undo_print(cli, key, before);
+    }
+    return call_end(&read, result);
+}
+
 enum cli_exit cmd_kv_put(struct cli *cli, const struct args *args)
 {
     struct rk_buf value;
@@ -55,7 +101,9 @@ enum cli_exit cmd_kv_put(struct cli *cli, const struct args *args)
     } else {
         struct call call = call_begin(cli, "PUT", "/v1/kv/", args_operand(args, 0));
         call.request.body = rk_buf_bytes(&value);
-        result = args_has(args, ARGS_NOW) ? hotfix_run(call, args) : kv_write_run(call, args);
+        result = args->words_count < 4      ? put_without_value(call, args)
+                 : args_has(args, ARGS_NOW) ? hotfix_run(call, args)
+                                            : kv_write_run(call, args);
     }
     rk_buf_done(&value);
     return result;
@@ -152,6 +200,10 @@ enum cli_exit cmd_kv_delete(struct cli *cli, const struct args *args)
     if (args_operand(args, 0)[0] == '\0' && !args_has(args, ARGS_RECURSE)) {
         fputs("raftkv: kv delete: the key is empty\n", cli->err);
         return CLI_USAGE;
+    }
+    if (args_has(args, ARGS_RECURSE) && args_operand(args, 0)[0] == '/' &&
+        is_empty(args_operand(args, 0))) {
+        return cli_fail(cli, CLI_REFUSED, "keys cannot begin with a slash; " KEY_ADVICE_FOR_ALL);
     }
     if (args_has(args, ARGS_RECURSE) && !neighbors_warn(cli, args_operand(args, 0))) {
         return CLI_REFUSED;

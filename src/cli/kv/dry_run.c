@@ -320,11 +320,6 @@ static bool prefix_read(struct dry_run *run)
 {
     struct key_source source = {.prefix = run->scope, .progress = "reading"};
 
-    if (*run->scope == '\0' && *args_operand(run->args, 0) != '\0') {
-        cli_note(run->cli,
-                 "keys cannot begin with a slash; to select all keys, use an empty prefix");
-        return false;
-    }
     if (key_set_fetch(&run->live, run->cli, run->args, &source) != CLI_DONE) {
         return false;
     }

@@ -265,6 +265,29 @@ START_TEST(batches_come_from_the_history_in_an_old_cluster)
 }
 END_TEST
 
+#define GET_NEWEST    "GET /v1/kv/app/?recurse&history&limit=1 "
+#define NEWEST(index) OK_WITH("") "[{\"Cause\":\"put\",\"Time\":\"t\",\"Index\":" #index "}]"
+
+START_TEST(undo_stops_if_a_write_comes_between_the_lookup_and_the_plan)
+{
+    START("kv", "revert", "app", "--recurse", "--yes");
+    node_serve(GET_NEWEST, NEWEST(6));
+    node_serve("GET " REVERT "5 ", VALUES(UPDATE("a") "," UPDATE("b"), ""));
+    node_serve(GET_NEWEST, NEWEST(7));
+    ck_assert_int_eq(process_end(), CLI_REFUSED);
+    ck_assert_contains(err_text, "a newer change; nothing was written");
+}
+END_TEST
+
+START_TEST(undo_refuses_a_version_from_a_backup)
+{
+    START("kv", "revert", "app", "--recurse", "--yes");
+    node_serve(GET_NEWEST, NEWEST(0));
+    ck_assert_int_eq(process_end(), CLI_REFUSED);
+    ck_assert_contains(err_text, "restored backup");
+}
+END_TEST
+
 START_TEST(revert_in_batches_writes_nothing_if_the_schemas_cannot_be_read)
 {
     START("kv", "revert", "app", "--recurse", "--to=5", "--batches", "--yes");
@@ -316,6 +339,8 @@ void history_tests_add(TCase *tcase)
     tcase_add_loop_test(tcase, batches_are_refused_before_the_first_write, 0,
                         sizeof(refusals) / sizeof(refusals[0]));
     tcase_add_loop_test(tcase, batches_come_from_the_history_in_an_old_cluster, 0, 2);
+    tcase_add_test(tcase, undo_stops_if_a_write_comes_between_the_lookup_and_the_plan);
+    tcase_add_test(tcase, undo_refuses_a_version_from_a_backup);
     tcase_add_test(tcase, revert_in_batches_writes_nothing_if_the_schemas_cannot_be_read);
     tcase_add_test(tcase, batch_that_is_too_large_is_halved_down_to_one_key);
     tcase_add_loop_test(tcase, revert_asks_on_a_terminal, 0, sizeof(replies) / sizeof(replies[0]));
