@@ -30,7 +30,7 @@ static enum cli_exit usage(const struct cli *cli, const struct args *args, const
     rk_buf_init(&buf, 4096);
     const size_t size = strlen(word);
     output_append_safe(&buf, (struct rk_bytes){.data = (const uint8_t *)word,
-                                               .size = size > 200 ? 200 : (uint32_t)size});
+                                               .size = size > 400 ? 400 : (uint32_t)size});
     fprintf(cli->err, "raftkv: %s%.*s; see `raftkv help", message, (int)buf.size,
             buf.data != NULL ? (const char *)buf.data : "");
     for (uint32_t i = 0; i < commands_shared(args->words); i++) {

@@ -88,7 +88,9 @@
     X("acl", WORDS("token", "clone"), 1, 1, ARGS_LIST(ARGS_DESCRIPTION), cmd_acl_token_clone,      \
       "ACCESSOR [--description TEXT]", "Create a copy of an ACL token and print its new secret.")  \
     X("acl", WORDS("token", "create"), 0, 0,                                                       \
-      ARGS_LIST(ARGS_OF_GRANTS, ARGS_ROLE, ARGS_EXPIRES_IN), cmd_acl_token_create,                 \
+      ARGS_LIST(ARGS_READ, ARGS_WRITE, ARGS_OF_GRANTS, ARGS_ROLE, ARGS_EXPIRES_IN),                \
+      cmd_acl_token_create,                                                                        \
+      "[--read FOLDER]... [--write FOLDER]... "                                                    \
       "[--policy NAME]... [--role NAME]... [--service-identity NAME]... [--node-identity "         \
       "NAME:DC]... [--app NAME]... [--description TEXT] [--expires-in TIME]",                      \
       "Create an ACL token and print its secret, which cannot be retrieved later.")                \
@@ -99,12 +101,14 @@
     X("acl", WORDS("token", "read"), 0, 1, NO_FLAGS, cmd_acl_token_read, "[ACCESSOR | anonymous]", \
       "Show an ACL token. Without an argument, show your own token.")                              \
     X("acl", WORDS("token", "update"), 1, 1,                                                       \
-      ARGS_LIST(ARGS_OF_NEW_GRANTS, ARGS_ROLE, ARGS_NO_ROLES), cmd_acl_token_update,               \
-      "{ACCESSOR | anonymous} [--policy NAME]... [--no-policies] [--role NAME]... [--no-roles] "   \
+      ARGS_LIST(ARGS_READ, ARGS_WRITE, ARGS_OF_NEW_GRANTS, ARGS_ROLE, ARGS_NO_ROLES),              \
+      cmd_acl_token_update,                                                                        \
+      "{ACCESSOR | anonymous} [--read FOLDER]... [--write FOLDER]... "                             \
+      "[--policy NAME]... [--no-policies] [--role NAME]... [--no-roles] "                          \
       "[--service-identity NAME]... [--node-identity NAME:DC]... [--app NAME]... "                 \
       "[--no-identities] "                                                                         \
       "[--description TEXT]",                                                                      \
-      "Replace the policies, roles, identities or description of an ACL token.")                   \
+      "Replace the folders, policies, roles, identities or description of an ACL token.")          \
     X("app", "abort", 1, 1, NO_FLAGS, cmd_app_abort, "NAME",                                       \
       "Stop a rollout, and return its instances to the stable version.")                           \
     X("app", "apply", 1, 1,                                                                        \

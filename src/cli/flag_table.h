@@ -371,6 +371,8 @@
     SWITCH(PROTECT_HOTFIXES, "protect-hotfixes",                                                   \
            "Fail before the first write if a key that would change was last written outside a "    \
            "sync.")                                                                                \
+    VALUE(READ, "read", "FOLDER", LIST, reads,                                                     \
+          "Let the token read the keys in FOLDER: `shop` means `shop/`. May be repeated.")         \
     VALUE(READY_TIMEOUT, "ready-timeout", "TIME", NAME, ready_timeout,                             \
           "Time in which an instance must become healthy with a new version (default: 60s).")      \
     SWITCH(RECURSE, "recurse", "Treat KEY as a prefix and include every key that starts with it.", \
@@ -501,7 +503,9 @@
     SWITCH(WATCH, "watch", "Refresh the output every second until you press q or Ctrl-C.")         \
     VALUE(WRITE, "write", "SETTING=PATH", LIST, writes,                                            \
           "Write the text of one setting to PATH, and pass no settings as variables. SETTING is "  \
-          "a top-level name or a JSON pointer. May be repeated.")                                  \
+          "a top-level name or a JSON pointer. May be repeated.",                                  \
+          USES(IN("acl token", "Let the token read and write in FOLDER. May be repeated.",         \
+                  .placeholder = "FOLDER")))                                                       \
     SWITCH(YES, "yes", "Do not ask for confirmation.")
 
 /* The flags that every command accepts. The first row must be ARGS_FIRST_GLOBAL. */

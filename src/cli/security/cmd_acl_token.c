@@ -5,6 +5,7 @@
 #include "acl/secret.h"
 #include "base/net/http_status.h"
 #include "cli/reply.h"
+#include "cli/security/acl_folders.h"
 #include "cli/security/acl_grants.h"
 
 static const char token_path[] = "/v1/acl/token/";
@@ -82,9 +83,14 @@ static void missing_app_warn(const struct cli *cli, const char *name)
 
 enum cli_exit cmd_acl_token_create(struct cli *cli, const struct args *args)
 {
-    const enum cli_exit result = acl_run(call_begin(cli, "PUT", "/v1/acl/token", NULL),
-                                         flags_apply(args, json_object()), secret_print);
+    json_t *token = flags_apply(args, json_object());
+    enum cli_exit result = acl_folders_apply(cli, args, token);
 
+    if (result != CLI_DONE) {
+        json_decref(token);
+        return result;
+    }
+    result = acl_run(call_begin(cli, "PUT", "/v1/acl/token", NULL), token, secret_print);
     if (result == CLI_DONE && args_has_only(args, ARGS_DESCRIPTION, ARGS_EXPIRES_IN)) {
         cli_note(cli,
                  "without --policy the token grants nothing; `raftkv acl token update` adds one");
@@ -141,11 +147,13 @@ enum cli_exit cmd_acl_token_update(struct cli *cli, const struct args *args)
         return cli_usage(cli, args);
     }
     json_t *token = token_read(cli, args);
-    if (token == NULL) {
-        return CLI_REFUSED;
+    const enum cli_exit result =
+        token != NULL ? acl_folders_apply(cli, args, flags_apply(args, token)) : CLI_REFUSED;
+    if (result != CLI_DONE) {
+        json_decref(token);
+        return result;
     }
-    json_t *updated =
-        acl_send(call_begin(cli, "PUT", token_path, accessor_of(args)), flags_apply(args, token));
+    json_t *updated = acl_send(call_begin(cli, "PUT", token_path, accessor_of(args)), token);
     secret_hide(updated);
     return acl_print(cli, updated, NULL);
 }
