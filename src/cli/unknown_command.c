@@ -14,9 +14,10 @@ static uint32_t word_distance(const char *typed, const char *word)
 {
     /* Going by spelling alone, `kv set` would be corrected to `kv get`. */
     static const char *const synonyms[][2] = {
-        {"set", "put"},         {"put", "set"},     {"ls", "list"},       {"mv", "rename"},
-        {"rm", "delete"},       {"rm", "remove"},   {"remove", "delete"}, {"delete", "remove"},
-        {"backup", "snapshot"}, {"history", "log"}, {"undo", "revert"},   {"rollback", "revert"}};
+        {"set", "put"},         {"put", "set"},      {"ls", "list"},       {"mv", "rename"},
+        {"rm", "delete"},       {"rm", "remove"},    {"remove", "delete"}, {"delete", "remove"},
+        {"backup", "snapshot"}, {"history", "log"},  {"undo", "revert"},   {"rollback", "revert"},
+        {"cp", "copy"},         {"promote", "copy"}, {"compare", "diff"}};
     const size_t size = strlen(typed);
 
     for (size_t i = 0; i < RK_COUNT_OF(synonyms); i++) {

@@ -47,12 +47,9 @@ static void undo_print(const struct cli *cli, const char *key, uint64_t index)
         strcmp(
             reply_text(json_array_get(json_object_get(call_json(&call), "Changes"), 0), "Action"),
             "update") == 0) {
-        fputs("raftkv: kv put: to undo that, run: raftkv kv revert '", cli->err);
-        fputs(*key == '-' ? "/" : "", cli->err); /* or it would be a flag */
-        for (; *key != '\0'; key++) {
-            fputs(*key == '\'' ? "'\\''" : (const char[]){*key, '\0'}, cli->err);
-        }
-        fprintf(cli->err, "' --to %llu\n", (unsigned long long)index);
+        fputs("raftkv: kv put: to undo that, run: raftkv kv revert ", cli->err);
+        output_key_argument(cli->err, key);
+        fprintf(cli->err, " --to %llu\n", (unsigned long long)index);
     }
     call_done(&call);
 }
