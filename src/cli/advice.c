@@ -165,3 +165,20 @@ void advice_give(struct client_response *response, CURLcode code,
         failure_advise(response, code);
     }
 }
+
+#define OTHER_CLUSTER                                                                      \
+    "the cluster ID has changed, as it does with `raftkv cluster init`. If no restore is " \
+    "pending, "
+
+const char *advice_other_cluster(const struct client_response *response, bool is_of_service)
+{
+    if (response->is_denied) {
+        return OTHER_CLUSTER "restart this command with a token that the new cluster accepts";
+    }
+    if (is_of_service) {
+        return OTHER_CLUSTER
+            "register an instance, or restart this command to accept that there is none";
+    }
+    return OTHER_CLUSTER "restart this command to accept that the keys are gone; with --cache, "
+                         "delete that file first";
+}

@@ -14,6 +14,9 @@ void advice_give(struct client_response *response, CURLcode code,
 /* Marks `response` as denied for a missing permission, and gives the advice for that. */
 void advice_missing_right(struct client_response *response, const struct credentials *credentials);
 
+/* Returns the advice for a watch of keys or of a service that has paused because a different cluster sent `response`. */
+const char *advice_other_cluster(const struct client_response *response, bool is_of_service);
+
 /* The advice for a node whose certificate has expired. */
 extern const char advice_expired[];
 

@@ -4,6 +4,7 @@
 
 #include "base/clock.h"
 #include "base/net/http_status.h"
+#include "cli/advice.h"
 #include "cli/backoff.h"
 #include "cli/call.h"
 #include "cli/entry.h"
@@ -105,6 +106,7 @@ static void cluster_check(struct watch *watch, const struct client_response *res
         cli_note(watch->cli,
                  "a different cluster responds, which %s; paused until that cluster is restored",
                  response->is_denied ? "denies access" : "has none of the data");
+        cli_note(watch->cli, "%s", advice_other_cluster(response, watch->kind->is_of_service));
     }
     watch->awaits_restore = true;
     client_skip_node();

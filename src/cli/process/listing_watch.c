@@ -7,6 +7,7 @@
 #include "base/min.h"
 #include "base/net/http_status.h"
 #include "base/text/parse.h"
+#include "cli/advice.h"
 #include "cli/backoff.h"
 #include "cli/first_read.h"
 #include "cli/readable.h"
@@ -268,6 +269,8 @@ static void outage_note(struct listing_watch *watch, bool is_read)
                      "that cluster is restored",
                      watch->answer.node,
                      watch->answer.is_denied ? "denies access" : "has none of the data", subject);
+            cli_note(child->cli, "%s",
+                     advice_other_cluster(&watch->answer, watch->source.is_of_service));
         }
         watch->is_failing = true;
         watch->is_denied = watch->answer.is_denied;

@@ -53,6 +53,7 @@ START_TEST(env_keeps_its_settings_until_the_restore)
     process_prints("unset\n");
     server_end();
     ck_assert_contains(err_text, "belongs to a different cluster");
+    ck_assert_contains(err_text, _i == 2 ? "with a token that" : "delete that file");
 }
 END_TEST
 
@@ -193,6 +194,24 @@ START_TEST(stream_starts_over_only_after_the_restore)
     node_serve(stream, DENIED(NEW));
     ck_assert_int_eq(process_end(), CLI_REFUSED);
     ck_assert_contains(err_text, "paused until that cluster is restored");
+    ck_assert_contains(err_text, _i == 0 ? "the keys are gone" : "with a token that");
+}
+END_TEST
+
+/* A backup may lack the service, so the restore alone does not end the pause. */
+START_TEST(paused_service_stream_says_how_to_resume)
+{
+    static const char stream[] = "GET /v1/watch-service/web";
+
+    START("service", "watch", "web");
+    node_serve(stream, STREAM(OLD, "7", "start"));
+    node_serve(stream, STREAM(NEW, "0", "reset"));
+    node_serve("GET /v1/health/service/web", KEYS(NEW, ""));
+    process_prints("7\tstart\n");
+    node_serve(stream, HEAD(400, OLD, 9));
+    ck_assert_int_eq(process_end(), CLI_REFUSED);
+    ck_assert_contains(err_text, "cluster ID has changed");
+    ck_assert_contains(err_text, "register an instance");
 }
 END_TEST
 
@@ -205,4 +224,5 @@ TEST_SUITE(cli_other_cluster)
     tcase_add_test(tcase, cache_names_the_new_cluster_although_the_settings_are_the_same);
     tcase_add_loop_test(tcase, watch_runs_no_command_until_the_restore, 0, 5);
     tcase_add_loop_test(tcase, stream_starts_over_only_after_the_restore, 0, 2);
+    tcase_add_test(tcase, paused_service_stream_says_how_to_resume);
 }
