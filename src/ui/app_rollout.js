@@ -3,7 +3,7 @@ import { messageOf, readJson, send } from './api.js';
 import { appPath, canRevert, findVersion, isActive, readOptional, ROLLOUT_STATES, stateOf, versionDiff } from './app_data.js';
 import { gateView } from './app_gate.js';
 import { TrafficPanel } from './app_traffic.js';
-import { revertFailure } from './cause_revert.js';
+import { revertApp } from './cause_revert.js';
 import { openDialog } from './dialog.js';
 import { button, div, fill, h, notice, span, state, tags, withCode } from './dom.js';
 import { count, dateTime, number, shortDurations, visible } from './format.js';
@@ -30,7 +30,7 @@ function actionsOf(app, rollout) {
     !app.Stalled && !isFrozen(app) && rollout.Reason === 'inconclusive' && action('Promote', 'promote', `${rollout.Message} The rollout continues anyway.`),
     action('Promote to all', 'promote', 'This version becomes stable now. The remaining steps and their health checks are skipped.', 'all&'),
     action('Abort', 'abort', 'The instances return to the stable version. The keys are not changed.'),
-  ] : [canRevert(app) && button('Revert', () => revertFailure([app]), 'danger'),
+  ] : [canRevert(app) && button('Revert', () => revertApp(app), 'danger'),
     rollout.Held && action('Retry', 'retry', 'The current content of the keys is rolled out as a new version.')];
 }
 

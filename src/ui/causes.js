@@ -91,10 +91,11 @@ class Card {
   /** @param {Cause} cause @param {App[]} apps @param {boolean} isOpen */
   constructor(cause, apps, isOpen) {
     const remarks = remarksOf(cause);
+    this.affected = apps;
     this.title = h('h2');
     this.apps = new AffectedApps();
     this.element = h('section', { class: 'card rollout cause' },
-      div('bar', this.title, !cause.Truncated && cause.Keys.some(isRevertible) && button('Revert', () => revertCause(cause), 'danger')),
+      div('bar', this.title, !cause.Truncated && cause.Keys.some(isRevertible) && button('Revert', () => revertCause(cause, this.affected), 'danger')),
       div('', div('counts', cause.Message && h('strong', {}, visible(cause.Message)), cause.Author && authorOf(cause),
         span('muted', timeOf(cause), ` · index ${number(cause.Index)}`)), remarks && h('p', { class: 'muted' }, remarks)),
       this.apps.element, keysView(cause, apps, isOpen));
@@ -102,6 +103,7 @@ class Card {
 
   /** @param {App[]} apps */
   show(apps) {
+    this.affected = apps;
     const groups = groupByCondition(apps);
     const subject = apps.length === 1 ? apps[0].Name : count(apps.length, 'app');
     fill(this.title, state(groups[0].tone === 'bad' ? 'bad' : 'warn', `One change affects ${subject}`));

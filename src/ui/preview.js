@@ -85,8 +85,9 @@ export async function readPreview(scope, changes) {
   const { apps, index, isFiltered } = await readUsers(scope);
   const previews = await readPreviews(apps.map(({ Name }) => Name), changes);
   const affected = previews.filter(({ Outcome, Partial }) => Outcome !== 'unchanged' || Partial).map(({ Name }) => Name);
+  const changed = previews.filter(({ Outcome }) => Outcome === 'changed').map(({ Name }) => Name);
   const hidden = isFiltered && h('p', { class: 'muted' }, 'Apps that your token cannot see may be affected too.');
-  return { view: [...previews.length > 0 ? previewView(previews) : [], hidden], affected, follow: () => follow(scope, affected, index) };
+  return { view: [...previews.length > 0 ? previewView(previews) : [], hidden], affected, changed, follow: () => follow(scope, affected, index) };
 }
 
 /**
@@ -94,4 +95,4 @@ export async function readPreview(scope, changes) {
  * @param {Scope} scope @param {PreviewChange[]} changes @returns {Promise<Preview>}
  */
 export const tryPreview = (scope, changes) => readPreview(scope, changes).catch((error) =>
-  ({ view: [notice('warn', `The effect on apps is unknown: ${messageOf(error)}`)], affected: [], follow: () => follow(scope, null, 0) }));
+  ({ view: [notice('warn', `The effect on apps is unknown: ${messageOf(error)}`)], affected: [], changed: [], follow: () => follow(scope, null, 0) }));

@@ -40,6 +40,9 @@ interface Version extends Attribution {
   Prefix?: boolean; ValueMissing?: boolean;
 }
 interface RevertPlan { Index: number; Changes: { Key: string; Action: string; Erased?: string; Restore?: string }[]; ContinueAfter?: string }
+interface RevertStep { Key: string; KeyBytes?: string; Recurse: boolean; To: number }
+/** The revert of one key to the index `to`. A write after `guard` prevents it. */
+interface KeyRevert { Key: string; Action: string; Restore?: string; to: number; guard: number; isStep?: boolean }
 interface CauseKey { Key: string; KeyBytes?: string; ChangedSince: boolean; SameAt?: number }
 interface Cause extends Attribution { Index: number; Keys: CauseKey[]; Truncated: boolean; Apps: string[]; Certain: boolean }
 interface Violation { Key: string; Line: number; Column: number; Path: string; Rule: string; Message: string; App?: string }
@@ -56,7 +59,7 @@ interface App {
 /** The page adds `versions` from a second request. */
 interface AppStatus extends App {
   Instances: AppInstance[]; HeldBack: string[]; Revert: string[]; Previous: number; versions: AppVersion[];
-  Undo?: string; Partial?: boolean; Warnings?: string[]; Holders?: { Node: string; ID: string; Registered: boolean }[];
+  RevertSteps?: RevertStep[]; Undo?: string; Partial?: boolean; Warnings?: string[]; Holders?: { Node: string; ID: string; Registered: boolean }[];
 }
 interface AppVersion extends Attribution { Number: number; ID: string; Stage: string; Running: number; NeverStable?: boolean }
 interface Freeze extends Attribution { Prefix: string; Index: number; Until: string | null; Promoted?: boolean }
@@ -69,7 +72,7 @@ interface AppPreview {
   Name: string; Instances: number; HasPolicy: boolean; Outcome: string; FaultDetail: string; Partial: boolean; Deferred: boolean; Waits?: boolean;
   Freeze?: Freeze; Untested?: string[]; Settings: { Path: string; Before?: string; After?: string }[]; HeldBack: string[]; Omitted: number; Warnings: string[];
 }
-interface Preview { view: Child[]; affected: string[]; follow(): void }
+interface Preview { view: Child[]; affected: string[]; changed: string[]; follow(): void }
 
 interface AppInstance {
   Node: string; ID: string; Address: string; Port: number; Health: string; Output: string; Reporting: boolean; Applied: number;

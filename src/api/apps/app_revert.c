@@ -14,6 +14,9 @@ enum {
     KEYS_MAX = 32,   /* that are examined of one write */
 };
 
+/* Writes one revert as an element of an array. */
+typedef void step_render_fn(struct rk_json *json, struct sm_versions_scope scope, raft_index index);
+
 static void shell_word_append(struct rk_buf *command, struct rk_bytes word)
 {
     static const char plain[] =
@@ -43,6 +46,15 @@ static void command_render(struct rk_json *json, struct sm_versions_scope scope,
     rk_buf_append_u64(&command, index);
     (void)rk_json_bytes(json, rk_buf_bytes(&command));
     rk_buf_done(&command);
+}
+
+static void step_render(struct rk_json *json, struct sm_versions_scope scope, raft_index index)
+{
+    rk_json_object_begin(json);
+    rk_json_member_bytes(json, "Key", "KeyBytes", scope.key);
+    rk_json_member_bool(json, "Recurse", scope.is_prefix);
+    rk_json_member_u64(json, "To", index);
+    rk_json_object_end(json);
 }
 
 /* -- rotated secrets -- */
@@ -92,8 +104,9 @@ static bool is_rotation(const struct app_view *view, const struct sm_version *wr
 }
 
 /* If the layer has rotated secrets, writes a command for each of its other changed keys. Returns whether it has. */
-static bool rotations_spare(struct rk_json *json, const struct app_view *view,
-                            struct sm_versions_scope scope, raft_index index, bool keeps_secrets)
+static bool rotations_spare(struct rk_json *json, step_render_fn *render,
+                            const struct app_view *view, struct sm_versions_scope scope,
+                            raft_index index, bool keeps_secrets)
 {
     const struct sm_versions_query query = {.scope = scope, .since_index = index};
     struct sm_version writes[WRITES_MAX + 1];
@@ -114,7 +127,7 @@ static bool rotations_spare(struct rk_json *json, const struct app_view *view,
             is_omitted |= rk_bytes_equal(writes[k].key, writes[i].key) && (is_rotated[k] || k < i);
         }
         if (!is_omitted) {
-            command_render(json, (struct sm_versions_scope){.key = writes[i].key}, index);
+            render(json, (struct sm_versions_scope){.key = writes[i].key}, index);
         }
     }
     return has_rotated;
@@ -123,8 +136,8 @@ static bool rotations_spare(struct rk_json *json, const struct app_view *view,
 /* -- the fields -- */
 
 /* Writes commands only if the layer has changed since `index`, and the key history can undo that. */
-static void layer_render(struct rk_json *json, const struct app_view *view, struct rk_bytes layer,
-                         raft_index index, bool keeps_secrets)
+static void layer_render(struct rk_json *json, step_render_fn *render, const struct app_view *view,
+                         struct rk_bytes layer, raft_index index, bool keeps_secrets)
 {
     const struct sm_versions_scope scope = {.key = layer,
                                             .is_prefix = sm_app_layer_is_folder(layer)};
@@ -136,8 +149,8 @@ static void layer_render(struct rk_json *json, const struct app_view *view, stru
         return;
     }
     if (!secret_prefixes_overlap(secrets_of(view), layer) ||
-        !rotations_spare(json, view, scope, index, keeps_secrets)) {
-        command_render(json, scope, index);
+        !rotations_spare(json, render, view, scope, index, keeps_secrets)) {
+        render(json, scope, index);
     }
 }
 
@@ -194,6 +207,20 @@ static bool has_kept_secrets(const struct app_view *view, const struct sm_app_ve
     return false;
 }
 
+static void steps_render(struct rk_json *json, step_render_fn *render, const struct app_view *view,
+                         const struct sm_app_version *stable, bool keeps_secrets)
+{
+    const struct sm_app *app = &view->app;
+
+    for (uint32_t i = 0; i < app->definition.layers.count; i++) {
+        const struct rk_bytes layer = app->definition.layers.items[i].name;
+        if (sm_app_layers_have(&stable->layers,
+                               layer)) { /* reverting a new layer would delete it */
+            layer_render(json, render, view, layer, app->stable_index, keeps_secrets);
+        }
+    }
+}
+
 void app_revert_render(struct rk_json *json, const struct app_view *view,
                        const struct sm_rollout *rollout)
 {
@@ -209,11 +236,11 @@ void app_revert_render(struct rk_json *json, const struct app_view *view,
     const bool keeps_secrets = is_mixed(&stable) && has_kept_secrets(view, &stable);
     can_revert &= keeps_secrets || !is_mixed(&stable);
     rk_json_member_array_begin(json, "Revert");
-    for (uint32_t i = 0; can_revert && i < app->definition.layers.count; i++) {
-        const struct rk_bytes layer = app->definition.layers.items[i].name;
-        if (sm_app_layers_have(&stable.layers, layer)) { /* reverting a new layer would delete it */
-            layer_render(json, view, layer, app->stable_index, keeps_secrets);
-        }
+    if (can_revert) {
+        steps_render(json, command_render, view, &stable, keeps_secrets);
+        rk_json_array_end(json);
+        rk_json_member_array_begin(json, "RevertSteps");
+        steps_render(json, step_render, view, &stable, keeps_secrets);
     }
     rk_json_array_end(json);
 }

@@ -7,7 +7,7 @@
 #include "api/apps/app_response.h"
 #include "statemachine/apps/rollout.h"
 
-/* Adds Revert, and Undo if the last rollback has only restored secrets. */
+/* Adds Revert, the same reverts as data in RevertSteps, and Undo if the last rollback has only restored secrets. */
 void app_revert_render(struct rk_json *json, const struct app_view *view,
                        const struct sm_rollout *rollout);
 

@@ -243,7 +243,10 @@ START_TEST(revert_commands_cover_only_the_changed_layers)
     change("/v1/apps/rollback/shop/prod", "");
     get(SHOP_STATUS);
     has(quoted("`HeldBack`:[`a`,`b`,`c`],`Revert`:[`raftkv kv revert shop/ --recurse --to %u`,"
-               "`raftkv kv revert /'-it'\\\\''s $a.env' --to %u`],`Previous`:2",
+               "`raftkv kv revert /'-it'\\\\''s $a.env' --to %u`],",
+               good, good));
+    has(quoted("`RevertSteps`:[{`Key`:`shop/`,`Recurse`:true,`To`:%u},"
+               "{`Key`:`-it's $a.env`,`Recurse`:false,`To`:%u}],`Previous`:2",
                good, good));
 }
 END_TEST
