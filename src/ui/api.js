@@ -54,6 +54,24 @@ export const messageOf = (error) => (error instanceof Error ? error.message : St
  */
 export const escapeKey = (key) => encodeURIComponent(/^\.\.?$/.test(key) ? `/${key}` : key);
 
+/**
+ * Whether ACLs may have hidden a part of the result. Without a token, the node omits Consul's header.
+ * @param {Response} response
+ */
+export function isPartial({ headers }) {
+  const readable = headers.get('X-Raftkv-Readable');
+  return readable ? readable !== 'all' : headers.has('X-Consul-Results-Filtered-By-ACLs') || (!token.get() && link.deniesByDefault);
+}
+
+/** The paths, without their queries, whose latest result was partial. */
+export const partialPaths = new Set();
+
+/**
+ * Returns `claim`, which says that nothing exists, only if the token could see everything at `path`.
+ * @param {string} claim @param {string} things @param {string} path
+ */
+export const noneText = (claim, things, path) => (partialPaths.has(path) ? `Your token can see no ${things}.` : claim);
+
 /** @param {number} ms */
 export function deadline(ms) {
   const controller = new AbortController();
@@ -76,6 +94,7 @@ export async function request(path, options = {}) {
   });
   link.deniesByDefault = response.headers.get('X-Consul-Default-ACL-Policy') === 'deny';
   if (response.ok || (response.status === 404 && !isWrite)) {
+    partialPaths[isPartial(response) ? 'add' : 'delete'](path.split('?')[0]);
     return response;
   }
   if (response.status === 422 && (response.headers.get('Content-Type') || '').includes('json')) {

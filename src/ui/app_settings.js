@@ -1,4 +1,5 @@
 // The Settings and Environments tabs of an app: effective values, linked to the keys that supply them.
+import { noneText } from './api.js';
 import { partialNotice, readSettings } from './app_data.js';
 import { div, fill, h, span } from './dom.js';
 import { count, matches, number, visible } from './format.js';
@@ -115,7 +116,7 @@ export class EnvironmentsTab {
     this.id = id;
     this.rows = compare(columns.flatMap((column) => (column ? [column.settings] : [])));
     this.table = environmentTable(names, partial);
-    this.element.replaceChildren(div('caption', family.length === 1 ? `No other app is named ${familyOf(app)}/….`
+    this.element.replaceChildren(div('caption', family.length === 1 ? noneText(`No other app is named ${familyOf(app)}/….`, `other app in ${familyOf(app)}/`, 'apps')
       : `Differences in ${number(this.rows.filter(({ differs }) => differs).length)} of ${count(this.rows.length, 'setting')}.`,
     omitted.length > 0 && ' Not shown:', ...omitted.flatMap((name) => [' ', h('a', { href: linkTo('apps', { app: name }) }, name)])),
     partial.length > 0 ? partialNotice(`This affects ${partial.join(', ')}.`) : '', this.table.element);

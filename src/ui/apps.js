@@ -1,4 +1,5 @@
 // The Apps section: one row per app, or the page of the selected app.
+import { noneText } from './api.js';
 import { appHref, conditionsOf, isActive, readApps } from './app_data.js';
 import { AppPage } from './app_page.js';
 import { CatalogPoller, URGENT_MS_PER_ITEM } from './catalog.js';
@@ -84,7 +85,8 @@ export class Apps {
       this.settings.search(this.page ? '' : this.search.value, this.apps);
       this.table.element.hidden = found.length === 0 && this.settings.count > 0;
       fill(this.summary, !this.table.element.hidden && count(found.length, 'app'));
-      this.table.show(urgentFirst(found), this.search.value ? 'No app or setting matches.' : 'No apps to show. Define one with "raftkv app set".');
+      this.table.show(urgentFirst(found), this.search.value ? 'No app or setting matches.'
+        : noneText('No apps to show. Define one with "raftkv app set".', 'apps', 'apps'));
     }
   }
 }

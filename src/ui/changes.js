@@ -1,4 +1,5 @@
 // The Changes section: the recorded history of all keys under a prefix, one row per write.
+import { noneText } from './api.js';
 import { explain, toast } from './dialog.js';
 import { diffRows } from './diff.js';
 import { button, div, fill, h, heading, span } from './dom.js';
@@ -139,6 +140,6 @@ export class Changes {
     fill(this.off, list.disabled && historyOff(list.disabled));
     fill(this.summary, !list.disabled &&
       `${this.search.value && `${number(rows.length)} of `}${list.next && 'the latest '}${count(writes.length, 'change')}`);
-    this.table.show(rows, this.search.value ? 'None of the loaded changes matches.' : 'No changes are recorded.');
+    this.table.show(rows, this.search.value ? 'None of the loaded changes matches.' : noneText('No changes are recorded.', 'changes', list.path));
   }
 }

@@ -1,5 +1,5 @@
 // The bar that follows the rollouts of the user's latest write, in every section.
-import { messageOf, readJson } from './api.js';
+import { messageOf, noneText, readJson } from './api.js';
 import { canRevert, conditionsOf, gateStateOf, isActive, readUsers, stateOf, usersQuery } from './app_data.js';
 import { button, byId, div, fill, h, span, state } from './dom.js';
 import { number, visible } from './format.js';
@@ -96,7 +96,7 @@ class Follower {
     this.failed = summaries.filter(({ app, tone }) => tone === 'bad' && (app.Fault || canRevert(app))).map(({ app }) => app);
     // Without an index, this change cannot be told from an earlier write that failed.
     this.revert.hidden = this.failed.length === 0 || this.since === 0;
-    fill(this.states, apps.length === 0 && 'No app uses it.', ...[...groupBy(summaries, ({ text }) => text).values()].map((alike) =>
+    fill(this.states, apps.length === 0 && noneText('No app uses it.', 'app that uses it', 'apps'), ...[...groupBy(summaries, ({ text }) => text).values()].map((alike) =>
       span('', state(alike[0].tone, `${alike[0].text}:`), ...alike.slice(0, LINKS_MAX).flatMap(({ app }, at) =>
         [at > 0 ? ', ' : ' ', h('a', { href: linkTo('apps', { app: app.Name }) }, app.Name)]),
         alike.length > LINKS_MAX && ` and ${number(alike.length - LINKS_MAX)} more`)));

@@ -1,5 +1,5 @@
 // Reads the history of a key or prefix, and formats its versions.
-import { hasStatus, messageOf, read } from './api.js';
+import { escapeKey, hasStatus, messageOf, read } from './api.js';
 import { emptyState, h, span, state, withCode } from './dom.js';
 import { dateTime, visible } from './format.js';
 import { parseEntries, pathOf } from './kv.js';
@@ -35,6 +35,7 @@ export class VersionList {
   /** @param {string} key @param {boolean} isPrefix @param {number} pageSize */
   constructor(key, isPrefix, pageSize) {
     this.read = (/** @type {string} */ query) => readHistory(key, `${isPrefix ? 'recurse&' : ''}${query}`);
+    this.path = `kv/${escapeKey(key)}`;
     this.pageSize = pageSize;
     /** @type {Version[]} */
     this.versions = [];

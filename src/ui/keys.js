@@ -1,10 +1,10 @@
 // The Keys section: one page of a folder or search, beside the open key. Only that page is kept in memory.
-import { hasStatus } from './api.js';
+import { hasStatus, noneText } from './api.js';
 import { ask, explain } from './dialog.js';
 import { button, div, fill, h, heading, span } from './dom.js';
 import { Editor } from './editor.js';
 import { count, visible } from './format.js';
-import { listFolder, readPreviews, search } from './kv.js';
+import { listFolder, pathOf, readPreviews, search } from './kv.js';
 import { Table } from './table.js';
 import { folderLink, keyLink, linkTo, parameter, searchBox } from './url.js';
 
@@ -47,7 +47,8 @@ export class Keys {
     this.next = button('Next', () => this.turn([...this.starts, this.page.next]));
     this.detail = div('detail');
     this.changes = h('a', { class: 'button' }, 'Recent changes');
-    this.element = div('', heading('Keys', this.crumbs, this.search, this.changes, button('New key', () => this.create())),
+    this.compare = h('a', { class: 'button' }, 'Compare');
+    this.element = div('', heading('Keys', this.crumbs, this.search, this.changes, this.compare, button('New key', () => this.create())),
       div('split', div('', this.table.element, div('buttons pager', this.note, this.previous, this.next), this.valuesNote), this.detail));
     signal.addEventListener('abort', () => this.load++);
   }
@@ -57,6 +58,7 @@ export class Keys {
     this.editor = key ? new Editor(key) : null;
     this.detail.replaceChildren(this.editor ? this.editor.element : div('blank', 'Choose a key to see and edit its value.'));
     this.changes.href = linkTo('changes', { prefix: folder });
+    this.compare.href = linkTo('compare', { from: folder });
     fill(this.crumbs, ...crumbsOf(folder));
     if (folder !== this.folder || this.search.value !== this.query) {
       this.folder = folder;
@@ -99,7 +101,7 @@ export class Keys {
     await this.loadValues(load, page);
     if (load === this.load) {
       fill(this.note, after || page.next ? `Page ${this.starts.length}` : count(page.names.length, 'item'));
-      this.show(page, 'This folder is empty.');
+      this.show(page, noneText('This folder is empty.', 'keys in this folder', pathOf(this.folder)));
     }
   }
 

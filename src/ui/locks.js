@@ -1,5 +1,5 @@
 // The Locks section: locks and the sessions that hold them.
-import { readJson, write } from './api.js';
+import { noneText, readJson, write } from './api.js';
 import { ask, report } from './dialog.js';
 import { button, div, fill, h, heading, span } from './dom.js';
 import { count, matches, number, timeNow, visible } from './format.js';
@@ -102,7 +102,7 @@ export class Locks {
     const holders = new Set(locks.map((lock) => lock.Session));
     const sessions = this.sessions.filter(({ ID, Name, Node }) => holders.has(ID) || matches(query, [ID, Name, Node]));
     fill(this.summary, `${count(locks.length, 'lock')}, ${count(sessions.length, 'session')}`);
-    this.lockTable.show(locks, query ? 'No lock matches.' : 'No key is locked.');
-    this.sessionTable.show(sessions, query ? 'No session matches.' : 'There are no sessions.');
+    this.lockTable.show(locks, query ? 'No lock matches.' : noneText('No key is locked.', 'locks', 'locks'));
+    this.sessionTable.show(sessions, query ? 'No session matches.' : noneText('There are no sessions.', 'sessions', 'session/list'));
   }
 }

@@ -7,6 +7,7 @@ import { deadline, link, request, token } from './api.js';
 import { Apps } from './apps.js';
 import { revertFailure } from './cause_revert.js';
 import { Changes } from './changes.js';
+import { Compare } from './compare.js';
 import { ask, askToken, askTokenOnce, explain } from './dialog.js';
 import { button, byId, fill, h, notice, span, state, withCode } from './dom.js';
 import { refreshFollower, stopFollowing } from './follow.js';
@@ -28,6 +29,7 @@ const SECTIONS_WITH_VALUES = ['apps', 'keys', 'watch', 'changes'];
 /** @type {Record<string, new (signal: AbortSignal) => View>} */
 const VIEWS = {
   overview: Overview, apps: Apps, services: Services, keys: Keys, locks: Locks, watch: Watch, changes: Changes, nodes: Nodes, access: Access,
+  compare: Compare,
 };
 
 let shown = open(sectionName());
@@ -45,7 +47,7 @@ function open(name) {
   const errors = h('div', { class: 'errors', role: 'alert' });
   byId('main').replaceChildren(errors, view.element);
   for (const tab of byId('sections').querySelectorAll('a')) {
-    tab.setAttribute('aria-current', tab.hash === `#${name}` ? 'page' : 'false');
+    tab.setAttribute('aria-current', tab.hash === `#${name === 'compare' ? 'keys' : name}` ? 'page' : 'false');
   }
   return { name, life, view, errors, applied: -1, isBusy: false };
 }

@@ -1,5 +1,5 @@
 // The Nodes section: one row per catalog node, or the selected node with its instances.
-import { readJson } from './api.js';
+import { noneText, partialPaths, readJson } from './api.js';
 import { CatalogPoller, countStates, healthCounts, healthLabel, rankOf, STATES } from './catalog.js';
 import { button, div, fill, h, heading, span, tags } from './dom.js';
 import { count, matches, number, visible } from './format.js';
@@ -20,7 +20,7 @@ function cellsOf(row) {
   const isMember = Checks.some((check) => check.CheckID === 'serfHealth');
   return [span('', h('a', { class: 'title', href: linkTo('nodes', { node: name }) }, visible(name)),
     isMember && span('muted', ' member')), healthLabel(row), copyButton(address),
-  counts.some(Boolean) ? healthCounts(counts) : span('muted', 'None'), tags(labels),
+  counts.some(Boolean) ? healthCounts(counts) : span('muted', partialPaths.has('health/instances') ? 'None visible' : 'None'), tags(labels),
   div('actions', Checks.some(isMaintenance) ? button('End maintenance', () => endNodeMaintenance(name), 'quiet')
     : button('Maintenance', () => startNodeMaintenance(name), 'quiet'),
   !isMember && button('Remove', () => removeNode(name), 'quiet')), checkOutput(Checks)];
@@ -88,13 +88,13 @@ export class Nodes {
     if (node) {
       const found = findInstances(this.instances.get(node) || [], query);
       fill(this.summary, count(found.length, 'instance'));
-      this.nodeTable.show(this.rows.filter(({ name }) => name === node), 'This node is not registered.');
-      this.instanceTable.show(found, query ? 'No instance matches.' : 'This node has no instances.');
+      this.nodeTable.show(this.rows.filter(({ name }) => name === node), noneText('This node is not registered.', 'node with this name', 'catalog/nodes'));
+      this.instanceTable.show(found, query ? 'No instance matches.' : noneText('This node has no instances.', 'instances on this node', 'health/instances'));
     } else {
       const found = this.rows.filter((row) => matches(query, [row.name, row.address, STATES[rankOf(row)].word, ...row.labels]));
       const failing = found.filter((row) => rankOf(row) === 0).length;
       fill(this.summary, count(found.length, 'node'), failing > 0 && `, ${number(failing)} failing`);
-      this.nodeTable.show(found, query ? 'No node matches.' : 'No node is registered.');
+      this.nodeTable.show(found, query ? 'No node matches.' : noneText('No node is registered.', 'nodes', 'catalog/nodes'));
     }
   }
 }

@@ -1,6 +1,6 @@
 // The Overview section: problems, key metrics and members. A token that cannot list the members gets its own apps,
 // services and keys instead.
-import { deadline, isDenied, readJson, request } from './api.js';
+import { deadline, isDenied, noneText, partialPaths, readJson, request } from './api.js';
 import { readApps } from './app_data.js';
 import { appTable, urgentFirst } from './apps.js';
 import { CatalogPoller, URGENT_MS_PER_ITEM } from './catalog.js';
@@ -9,7 +9,7 @@ import { div, fill, h, heading, notice, span, state } from './dom.js';
 import { count, number, visible } from './format.js';
 import { checkProblems, healthOf, lagOf, LEADER_TIMEOUT_MS, nodeProblems, readFindings, worstFirst } from './health.js';
 import { readInstances } from './instances.js';
-import { listFolder } from './kv.js';
+import { listFolder, pathOf } from './kv.js';
 import { appProblems, serviceProblems } from './problems.js';
 import { Table } from './table.js';
 import { linkTo, pathLink } from './url.js';
@@ -58,6 +58,15 @@ const linkCard = (title, names, hrefOf) => div('card links', h('h2', {}, title),
   ...names.slice(0, LINKS_MAX).map((name) => h('a', { href: hrefOf(name) }, visible(name))),
   names.length > LINKS_MAX && h('a', { href: `#${title.toLowerCase()}` }, 'Show all'), !names.length && span('muted', 'None that your token can read.'));
 
+/**
+ * Descends into partly readable folders, so that `prod/` becomes `prod/shop/`.
+ * @param {string[]} names @returns {Promise<string[]>}
+ */
+const readableFolders = async (names) => (await Promise.all(names.map(async (name) => {
+  const inside = names.length <= LINKS_MAX && /^[^/].*\/$/.test(name) ? (await listFolder(name, '')).names : [];
+  return inside.length > 0 && partialPaths.has(pathOf(name)) && inside.every((one) => one !== name && one.endsWith('/')) ? readableFolders(inside) : name;
+}))).flat();
+
 export class Overview {
   /** @param {AbortSignal} signal */
   constructor(signal) {
@@ -85,7 +94,8 @@ export class Overview {
     const report = isTeam ? { findings: [], problems: nodeProblems(node), leader: null } : await readFindings(node);
     const problems = [...report.problems, ...this.catalogProblems];
     fill(this.problems, ...problems.sort(worstFirst).map(problemLine), fault && notice('warn', fault), !problems.length && !fault && !this.causes.cards.size &&
-      (isTeam ? notice('plain', 'Nothing that your token can see is failing.') : notice('good', 'All members are healthy, and no check is failing.')));
+      (isTeam ? notice('plain', 'Nothing that your token can see is failing.')
+        : notice('good', noneText('All members are healthy, and no check is failing.', 'failing checks, and all members are healthy', 'health/state/critical'))));
     this.causes.show();
     this.cluster.hidden = isTeam;
     this.team.hidden = !isTeam;
@@ -105,7 +115,9 @@ export class Overview {
     this.appTable.show(urgentFirst(this.apps), '');
     if (changed) {
       const [services, { names }] = await Promise.all([readJson('catalog/services'), listFolder('', '')]);
-      fill(this.links, linkCard('Services', Object.keys(services), (service) => linkTo('services', { service })), linkCard('Keys', names, pathLink));
+      const hasOnlyKeys = names.length > 0 && this.apps.length + Object.keys(services).length === 0;
+      fill(this.links, !hasOnlyKeys && linkCard('Services', Object.keys(services), (service) => linkTo('services', { service })),
+        linkCard('Keys', hasOnlyKeys ? await readableFolders(names) : names, pathLink));
     }
   }
 

@@ -14,7 +14,7 @@ const LISTED_KEYS_MAX = 200;
 const SKIPPED = 'Locks, keys with a TTL and keys whose history was erased are skipped.';
 
 /** @type {Record<string, Tone>} */
-const TONES = { create: 'good', update: 'warn', delete: 'bad', skip: 'plain' };
+export const TONES = { create: 'good', update: 'warn', delete: 'bad', skip: 'plain' };
 
 /**
  * The deepest folder that contains all the keys.

@@ -1,4 +1,5 @@
 // The Services section: one row per service, or the instances of the selected service.
+import { noneText } from './api.js';
 import { CatalogPoller, countStates, healthCounts } from './catalog.js';
 import { div, fill, h, heading, span, tags } from './dom.js';
 import { count, number, visible } from './format.js';
@@ -72,11 +73,11 @@ export class Services {
     fill(this.summary, count(found.length, 'instance'), !service && ` of ${count(groups.size, 'service')}`,
       failing > 0 && `, ${number(failing)} failing`);
     if (service) {
-      this.instanceTable.show(found, query ? 'No instance matches.' : 'This service has no instances.');
+      this.instanceTable.show(found, query ? 'No instance matches.' : noneText('This service has no instances.', 'instances of this service', 'health/instances'));
     } else {
       const rows = [...groups].map(([name, instances]) => rowOf(name, instances, query));
       rows.sort((a, b) => urgencyOf(b) - urgencyOf(a) || a.name.localeCompare(b.name));
-      this.serviceTable.show(rows, query ? 'No service matches.' : 'No service is registered.');
+      this.serviceTable.show(rows, query ? 'No service matches.' : noneText('No service is registered.', 'services', 'health/instances'));
     }
   }
 }

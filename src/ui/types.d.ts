@@ -30,6 +30,9 @@ interface Instance {
 
 /** `Flags` is text here: a JavaScript number does not hold 64 bits. */
 interface Entry { Value: string | null; Flags: string; ModifyIndex: number; Session?: string; TTL?: string }
+interface Listed extends Entry { Key: string; KeyBytes?: string; Value: string }
+/** A key that differs between two folders. `Key` is in the target. With an obstacle, it cannot be selected. */
+interface Difference { name: string; sourceKey: string; Key: string; Action: string; source: Listed | null; target: Listed | null; obstacle: string }
 interface Session { ID: string; Name: string; Node: string; TTL: string; Behavior: string; CreateIndex: number }
 interface HeldLock { Key: string; Session: string; AcquireIndex: number }
 

@@ -7,7 +7,7 @@ const { startCluster } = require('./cluster');
 
 // The last suite stops nodes.
 const SUITES = ['looks', 'safety', 'origins', 'keys', 'services', 'live', 'tokens', 'access', 'history', 'apps', 'rollouts',
-  'causes', 'reverts', 'settings', 'freeze', 'runs', 'traffic', 'secrets', 'sso', 'failures'];
+  'causes', 'reverts', 'compare', 'settings', 'freeze', 'runs', 'traffic', 'secrets', 'sso', 'failures'];
 
 // Runs pairs of a name and a function, prints the results, and exits.
 async function runCases(cases, skipped = 0) {
