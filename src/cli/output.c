@@ -120,20 +120,6 @@ void output_escaped(FILE *file, struct rk_bytes text)
     }
 }
 
-void output_key_argument(FILE *file, const char *key)
-{
-    static const char plain[] =
-        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_./";
-    const char *quote = key[strspn(key, plain)] != '\0' ? "'" : "";
-
-    /* Commands ignore a leading slash, which keeps the key from being taken for a flag. */
-    fprintf(file, "%s%s", quote, *key == '-' || *key == '\0' ? "/" : "");
-    for (; *key != '\0'; key++) {
-        fputs(*key == '\'' ? "'\\''" : (const char[]){*key, '\0'}, file);
-    }
-    fputs(quote, file);
-}
-
 void output_bytes(FILE *file, struct rk_bytes bytes)
 {
     if (bytes.size > 0) {

@@ -32,9 +32,6 @@ void output_append_safe(struct rk_buf *buf, struct rk_bytes text);
  * override, of a byte order mark, or of invalid UTF-8. Unlike output_append_safe(), it hides no difference. */
 void output_escaped(FILE *file, struct rk_bytes text);
 
-/* Writes a key as an argument of a shell command that the user can copy. */
-void output_key_argument(FILE *file, const char *key);
-
 /* Writes the bytes as they are. */
 void output_bytes(FILE *file, struct rk_bytes bytes);
 

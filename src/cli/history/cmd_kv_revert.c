@@ -335,6 +335,12 @@ static bool undo_plan_read(struct revert *revert)
     }
     revert->last_change = json_incref(json_array_get(call->http.json, 0));
     revert->progress.to = point_of_index(index - 1);
+    if (!call->is_recursive && strcmp(reply_text(revert->last_change, "Cause"), "rename") == 0 &&
+        !reply_is_true(revert->last_change, "Deleted")) {
+        cli_note(call->http.cli, "the key got its name in the last change, so a revert would "
+                                 "delete it; use `raftkv kv rename` instead");
+        return false;
+    }
     if (!plan_read(revert)) {
         return false;
     }
@@ -353,7 +359,7 @@ static bool last_change_print(const struct revert *revert, FILE *file)
     struct cli cli = *revert->call.http.cli;
     struct args args = *revert->args;
 
-    fprintf(file, "Last change: index %llu, ", (unsigned long long)revert->to_index + 1);
+    fprintf(file, "Last recorded change: index %llu, ", (unsigned long long)revert->to_index + 1);
     log_cells_field(file, version, "Cause");
     fputs(" at ", file);
     log_cells_field(file, version, "Time");
@@ -427,9 +433,15 @@ static enum cli_exit revert_run(struct revert *revert)
 
 enum cli_exit cmd_kv_revert(struct cli *cli, const struct args *args)
 {
-    struct revert revert = {.args = args, .progress.to = args->to};
+    const char *key = args_operand(args, 0) + strspn(args_operand(args, 0), "/");
+    struct args resolved = *args;
+    struct revert revert = {.args = &resolved, .progress.to = args->to};
 
-    if (!history_call_init(&revert.call, cli, args)) {
+    /* As for `kv copy`, a final slash names a folder. With --to, it has always been refused. */
+    if (!args_has(args, ARGS_TO) && *key != '\0' && key[strlen(key) - 1] == '/') {
+        resolved.given[ARGS_RECURSE] = "";
+    }
+    if (!history_call_init(&revert.call, cli, &resolved)) {
         return CLI_USAGE;
     }
     revert.changes = json_array();

@@ -11,6 +11,7 @@
 #include "cli/cli.h"
 #include "cli/confirm.h"
 #include "cli/history/history_support.h"
+#include "cli/history/undo_command.h"
 #include "cli/input.h"
 #include "cli/key_record.h"
 #include "cli/kv/dry_run.h"
@@ -36,24 +37,6 @@ static void unread_input_warn(const struct cli *cli)
     }
 }
 
-/* Prints the command that restores the value at `index`, if its plan shows that it would. */
-static void undo_print(const struct cli *cli, const char *key, uint64_t index)
-{
-    struct call call = call_begin(cli, "GET", "/v1/history/revert/", key);
-
-    url_number(&call.url, "to", index);
-    /* `kv revert` takes a name that ends with a slash for a folder. */
-    if (key[strlen(key) - 1] != '/' && call_send(&call) &&
-        strcmp(
-            reply_text(json_array_get(json_object_get(call_json(&call), "Changes"), 0), "Action"),
-            "update") == 0) {
-        fputs("raftkv: kv put: to undo that, run: raftkv kv revert ", cli->err);
-        output_key_argument(cli->err, key);
-        fprintf(cli->err, " --to %llu\n", (unsigned long long)index);
-    }
-    call_done(&call);
-}
-
 /* A missing value is often an unset variable. The key is read first, because the history may not have its old value. */
 static enum cli_exit put_without_value(struct call write, const struct args *args)
 {
@@ -73,7 +56,16 @@ static enum cli_exit put_without_value(struct call write, const struct args *arg
     }
     if ((result == CLI_DONE || result == CLI_INCOMPLETE) && reply_bytes(old, "Value").size > 0) {
         cli_note(cli, "warning: no value was given, so an empty value has replaced the old one");
-        undo_print(cli, key, before);
+        const struct undo_command undo = {.key = key, .to_index = before};
+        /* `kv revert` takes a name that ends with a slash for a folder. */
+        if (key[strlen(key) - 1] != '/' && undo_command_count(cli, &undo) > 0) {
+            fputs("raftkv: kv put: to undo that, run: ", cli->err);
+            undo_command_print(&undo, cli->err);
+            fputc('\n', cli->err);
+        }
+    } else if (result == CLI_DONE && old == NULL && strchr(key, '=') != NULL) {
+        cli_note(cli, "warning: the whole argument became the name of an empty key; put a space "
+                      "before a value");
     }
     return call_end(&read, result);
 }

@@ -36,6 +36,13 @@ static void entry_add(struct preview *preview, json_t *app)
     json_t *own = json_object();
 
     json_object_del(change, "Warnings");
+    if (preview->hides_values) {
+        json_object_del(change, "Settings");
+        if (reply_bytes(change, "FaultDetail").size > 0) {
+            json_object_set_new(change, "FaultDetail",
+                                json_string("(hidden; pass --show-secrets)"));
+        }
+    }
     for (size_t i = 0; i < RK_COUNT_OF(own_members); i++) {
         json_object_set(own, own_members[i], json_object_get(app, own_members[i]));
         json_object_del(change, own_members[i]);

@@ -15,8 +15,9 @@ struct preview {
     json_t *warnings;    /* a set */
     size_t broken_count; /* apps, including those that would reject the plan */
     bool is_rejected;
-    bool is_checked;  /* the server has evaluated the whole plan */
-    bool is_filtered; /* the token may not see every app */
+    bool is_checked;   /* the server has evaluated the whole plan */
+    bool is_filtered;  /* the token may not see every app */
+    bool hides_values; /* set by the caller, to omit the settings and the details of faults */
 };
 
 void preview_init(struct preview *preview, const struct cli *cli);

@@ -92,8 +92,8 @@ enum cli_exit cmd_acl_token_create(struct cli *cli, const struct args *args)
     }
     result = acl_run(call_begin(cli, "PUT", "/v1/acl/token", NULL), token, secret_print);
     if (result == CLI_DONE && args_has_only(args, ARGS_DESCRIPTION, ARGS_EXPIRES_IN)) {
-        cli_note(cli,
-                 "without --policy the token grants nothing; `raftkv acl token update` adds one");
+        cli_note(cli, "without --policy, --read or --write, the token grants nothing; `raftkv acl "
+                      "token update` adds them");
     }
     for (uint32_t i = 0; result == CLI_DONE && i < args->app_identities.count; i++) {
         missing_app_warn(cli, args->app_identities.values[i]);

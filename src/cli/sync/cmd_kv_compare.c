@@ -72,12 +72,20 @@ static enum cli_exit differences_print(const struct key_comparison *comparison)
     if (cli->json) {
         json_print(comparison);
     } else if (comparison->count == 0) {
-        cli_note(cli, "no differences");
+        cli_note(cli, "no differences%s",
+                 comparison->first.is_partial || comparison->second.is_partial
+                     ? " in the keys that the token may read"
+                     : "");
     }
     for (uint32_t i = 0; !cli->json && i < comparison->count; i++) {
         const struct key_difference *difference = &comparison->differences[i];
         key_comparison_print(cli->out, difference->first, difference->second,
                              key_comparison_hides(comparison, difference));
+        if (difference->first != NULL && difference->second != NULL &&
+            difference->first->record.has_ttl != difference->second->record.has_ttl) {
+            fprintf(cli->out, "Only the %s key has a TTL.\n",
+                    difference->first->record.has_ttl ? "first" : "second");
+        }
     }
     return is_incomplete || (checks && comparison->count > 0) ? CLI_INCOMPLETE : CLI_DONE;
 }

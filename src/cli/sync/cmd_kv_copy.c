@@ -3,7 +3,7 @@
 #include "base/heap.h"
 #include "base/utf8.h"
 #include "cli/confirm.h"
-#include "cli/output.h"
+#include "cli/history/undo_command.h"
 #include "cli/sync/apply.h"
 #include "cli/sync/key_comparison.h"
 
@@ -27,10 +27,12 @@ static bool source_check(const struct key_comparison *copy)
 
     for (uint32_t i = 0; i < keys->count && !has_keys; i++) {
         const struct key_record *record = &keys->items[i].record;
-        has_keys = !copy->is_folder || !(key_is_folder_marker(record) || is_temporary(record));
+        has_keys = !copy->is_folder || !(key_is_folder_marker(record) || is_temporary(record) ||
+                                         exclusions_match(&copy->first.exclusions, record->key));
     }
     if (!has_keys && keys->count > 0) {
-        cli_note(copy->cli, "the source has only folder markers, locks and keys with a TTL");
+        cli_note(copy->cli,
+                 "all keys of the source are excluded, locked, temporary or folder markers");
     } else if (!has_keys) {
         key_comparison_report_empty(copy, &copy->first);
     } else if (copy->first.is_partial && args_has(copy->args, ARGS_DELETE)) {
@@ -120,7 +122,10 @@ static void changes_print(const struct key_comparison *copy, const struct plan *
                                                   .second_key = change->key};
         struct key_item after = change->wanted != NULL ? *change->wanted : (struct key_item){0};
         after.record.key = change->key;
-        after.record.has_ttl = false;
+        if (change->live != NULL && change->live->has_ttl) {
+            fputs("The copy removes the TTL of the following key, and no revert can restore it.\n",
+                  out);
+        }
         key_comparison_print(out, key_set_find(&copy->second.keys, change->key),
                              change->wanted != NULL ? &after : NULL,
                              key_comparison_hides(copy, &difference));
@@ -139,7 +144,7 @@ static const struct key_record *changed_find(const struct key_comparison *copy,
         const struct key_record *record = &keys->items[i].record;
         const struct key_item *other = key_set_find(others, record->key);
         if ((other == NULL || other->record.modify_index != record->modify_index) &&
-            !is_temporary(record) && !exclusions_match(&copy->exclusions, record->key)) {
+            !is_temporary(record) && !exclusions_match(&copy->second.exclusions, record->key)) {
             return record;
         }
     }
@@ -188,14 +193,27 @@ static enum cli_exit nothing_written(const struct cli *cli)
 
 static void undo_print(const struct key_comparison *copy, struct applied applied)
 {
-    FILE *out = copy->cli->out;
+    const struct cli *cli = copy->cli;
+    const struct undo_command undo = {.key = copy->second.name.text,
+                                      .is_folder = copy->is_folder,
+                                      .to_index = applied.first_index - 1};
+    /* Such a token may not even read the plan of the revert. */
+    const uint32_t count = copy->second.is_partial ? applied.count : undo_command_count(cli, &undo);
 
-    fprintf(out, "Applied %u change%s. To undo: raftkv kv revert ", applied.count,
-            applied.count == 1 ? "" : "s");
-    output_key_argument(out, copy->second.name.text);
-    fprintf(out, "%s --to %llu%s\n", copy->is_folder ? " --recurse" : "",
-            (unsigned long long)applied.first_index - 1,
-            args_has(copy->args, ARGS_BATCHES) ? " --batches" : "");
+    if (count < applied.count) {
+        cli_note(cli,
+                 "warning: a revert can undo %u of the %u changes, because the history does not "
+                 "show the other old values",
+                 count, applied.count);
+    } else if (copy->second.is_partial) {
+        cli_note(cli, "warning: to revert the folder, a token must be able to write all its keys");
+    }
+    if (count > 0 && !cli->json) {
+        fputs(count < applied.count ? "To undo those: " : "To undo: ", cli->out);
+        undo_command_print(&undo, cli->out);
+        fputs(copy->is_folder && args_has(copy->args, ARGS_BATCHES) ? " --batches\n" : "\n",
+              cli->out);
+    }
 }
 
 static enum cli_exit plan_run(const struct key_comparison *copy, const struct plan *plan,
@@ -224,7 +242,10 @@ static enum cli_exit plan_run(const struct key_comparison *copy, const struct pl
         return nothing_written(cli);
     }
     *ret_applied = plan_write(copy, plan);
-    if (!args->json && ret_applied->count > 0) {
+    if (!args->json && ret_applied->count == plan->count) {
+        fprintf(cli->out, "Applied %u change%s.\n", plan->count, plan->count == 1 ? "" : "s");
+    }
+    if (ret_applied->count > 0) {
         undo_print(copy, *ret_applied);
     }
     return ret_applied->count == plan->count ? CLI_DONE : CLI_REFUSED;
@@ -243,6 +264,8 @@ static enum cli_exit differences_copy(const struct key_comparison *copy)
         return nothing_written(cli);
     }
     preview_init(&preview, cli);
+    /* The server masks only the values of secret targets. */
+    preview.hides_values = args_has(copy->args, ARGS_EXPOSE_SECRETS) && !cli->shows_secrets;
     const enum cli_exit result = plan_run(copy, &plan, &preview, &applied);
     if (cli->json) {
         plan_print_json(&plan, applied.count, cli->out);

@@ -161,6 +161,21 @@ bool exclusions_match(const struct exclusions *exclusions, struct rk_bytes key)
     return any_pattern_matches(exclusions, text);
 }
 
+bool exclusions_pattern_is_used(const struct exclusions *exclusions, const char *pattern,
+                                const struct key_set *keys)
+{
+    char text[TEXT_SIZE];
+
+    for (uint32_t i = 0; i < keys->count; i++) {
+        const struct rk_bytes key = keys->items[i].record.key;
+        (void)snprintf(text, sizeof(text), "%.*s", (int)key.size, (const char *)key.data);
+        if (pattern_matches(exclusions, pattern, text)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* A file such as secrets.yaml is often excluded because only some checkouts have it. A pattern such as *.json names no
  * particular file, and would protect every key. */
 bool exclusions_name_file_of(const struct exclusions *exclusions, struct rk_bytes key)

@@ -29,6 +29,10 @@ bool exclusions_skip_entry(struct exclusions *exclusions, const char *name, bool
 /* Whether a pattern matches the key, which must be in the folder. */
 bool exclusions_match(const struct exclusions *exclusions, struct rk_bytes key);
 
+/* Whether one pattern matches any of the keys, which must be in the folder. */
+bool exclusions_pattern_is_used(const struct exclusions *exclusions, const char *pattern,
+                                const struct key_set *keys);
+
 /* Whether the key must not be deleted: a pattern matches it, or matches an existing file that would expand to it. */
 bool exclusions_protect(const struct exclusions *exclusions, struct rk_bytes key);
 

@@ -6,6 +6,8 @@
 #include "base/heap.h"
 #include "cli/diff.h"
 
+static const char folder_advice[] = "to name a folder, end it with a slash";
+
 /* -- the names -- */
 
 static bool key_name_init(struct key_folder *name, const struct cli *cli, const char *start,
@@ -31,21 +33,27 @@ bool key_comparison_init(struct key_comparison *comparison, const struct cli *cl
     *comparison =
         (struct key_comparison){.cli = cli,
                                 .args = args,
-                                .is_folder = key_is_folder(first) || args_has(args, ARGS_RECURSE),
-                                .exclusions = {.args = args,
-                                               .directory = comparison->first.name.text,
-                                               .folder = &comparison->second.name}};
+                                .is_folder = key_is_folder(first) || args_has(args, ARGS_RECURSE)};
+    /* A pattern may begin with the name of either folder. */
+    comparison->first.exclusions = (struct exclusions){
+        .args = args, .folder = &comparison->first.name, .directory = comparison->second.name.text};
+    comparison->second.exclusions = (struct exclusions){
+        .args = args, .folder = &comparison->second.name, .directory = comparison->first.name.text};
     /* An unset shell variable must not select the whole store. */
     if (first[0] == '\0' || second[0] == '\0') {
         cli_note(cli, "the %s name is empty", first[0] == '\0' ? "first" : "second");
         return false;
     }
-    if (!exclusions_check(&comparison->exclusions, cli)) {
+    if (!exclusions_check(&comparison->first.exclusions, cli)) {
         return false;
     }
     if (comparison->is_folder) {
         return key_folder_init(&comparison->first.name, cli, first) &&
                key_folder_init(&comparison->second.name, cli, second);
+    }
+    if (args_has(args, ARGS_EXCLUDE)) {
+        cli_note(cli, "--exclude needs two folders; %s", folder_advice);
+        return false;
     }
     /* As with cp, a key keeps the last part of its name in another folder. */
     const char *slash = strrchr(first, '/');
@@ -59,7 +67,6 @@ void key_comparison_done(struct key_comparison *comparison)
 {
     key_set_done(&comparison->first.keys);
     key_set_done(&comparison->second.keys);
-    exclusions_done(&comparison->exclusions);
     secrets_done(&comparison->secrets);
     rk_heap_free(comparison->differences);
     arena_done(&comparison->arena);
@@ -67,7 +74,10 @@ void key_comparison_done(struct key_comparison *comparison)
 
 /* -- reading -- */
 
-static const char folder_advice[] = "to name a folder, end it with a slash";
+static struct rk_bytes name_of(const struct key_comparison_side *side)
+{
+    return rk_bytes_of(side->name.size > 0 ? side->name.text : "/");
+}
 
 static bool keys_read(const struct key_comparison *comparison, struct key_source *source,
                       struct key_set *ret)
@@ -95,10 +105,10 @@ static bool side_read(struct key_comparison *comparison, struct key_comparison_s
         struct secrets secrets = secrets_fetch(comparison->cli, NULL, side->name.text);
         side->is_incomplete = !secrets.reads_other_keys;
         secrets_done(&secrets);
-        key_report(comparison->cli,
-                   rk_bytes_of(args_operand(comparison->args, side == &comparison->second)),
-                   side->is_incomplete ? "warning: the token may read only part of the folder"
-                                       : "warning: the token may not read its secret keys");
+    }
+    if (side->is_incomplete) {
+        key_report(comparison->cli, name_of(side),
+                   "warning: the token may read only part of the folder");
     }
     return true;
 }
@@ -108,9 +118,29 @@ void key_comparison_report_empty(const struct key_comparison *comparison,
 {
     char text[64];
 
-    (void)snprintf(text, sizeof(text), "no such key; %s", folder_advice);
-    key_report(comparison->cli, rk_bytes_of(side->name.size > 0 ? side->name.text : "/"),
-               comparison->is_folder ? "the folder has no keys" : text);
+    if (comparison->is_folder) {
+        (void)snprintf(text, sizeof(text), "the folder has no keys%s",
+                       side->is_partial ? " that the token may read" : "");
+    } else {
+        (void)snprintf(text, sizeof(text), "no such key; %s", folder_advice);
+    }
+    key_report(comparison->cli, name_of(side), text);
+}
+
+/* A mistyped pattern would let the keys through that it was meant to protect. */
+static void unused_patterns_warn(const struct key_comparison *comparison)
+{
+    const struct args_list *patterns = &comparison->args->excludes;
+    const struct key_comparison_side *first = &comparison->first;
+    const struct key_comparison_side *second = &comparison->second;
+
+    for (uint32_t i = 0; i < patterns->count && !first->is_partial && !second->is_partial; i++) {
+        if (!exclusions_pattern_is_used(&first->exclusions, patterns->values[i], &first->keys) &&
+            !exclusions_pattern_is_used(&second->exclusions, patterns->values[i], &second->keys)) {
+            key_report(comparison->cli, rk_bytes_of(patterns->values[i]),
+                       "warning: this --exclude matches no key");
+        }
+    }
 }
 
 /* -- comparing -- */
@@ -144,7 +174,7 @@ static void pair_compare(struct key_comparison *comparison, const struct key_ite
 
     memcpy(text, name->text, name->size);
     rk_bytes_copy(text + name->size, suffix);
-    if (!exclusions_match(&comparison->exclusions, key)) {
+    if (!exclusions_match(&comparison->second.exclusions, key)) {
         comparison->differences[comparison->count++] = (struct key_difference){first, second, key};
     }
 }
@@ -183,6 +213,7 @@ bool key_comparison_read(struct key_comparison *comparison)
         return false;
     }
     comparison->secrets = secrets_fetch(comparison->cli, NULL, NULL);
+    unused_patterns_warn(comparison);
     sides_compare(comparison);
     return true;
 }
@@ -207,14 +238,8 @@ void key_comparison_print(FILE *out, const struct key_item *before, const struct
                           bool is_masked)
 {
     (is_masked ? diff_print_masked : diff_print)(out, side_of(before), side_of(after));
-    if (before == NULL || after == NULL) {
-        return;
-    }
-    if (before->record.flags != after->record.flags) {
-        fprintf(out, "The flags differ: %llu and %llu.\n", (unsigned long long)before->record.flags,
+    if (before != NULL && after != NULL && before->record.flags != after->record.flags) {
+        fprintf(out, "The flags differ: -%llu +%llu\n", (unsigned long long)before->record.flags,
                 (unsigned long long)after->record.flags);
-    }
-    if (before->record.has_ttl != after->record.has_ttl) {
-        fprintf(out, "Only the %s key has a TTL.\n", before->record.has_ttl ? "first" : "second");
     }
 }

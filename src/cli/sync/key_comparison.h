@@ -11,6 +11,7 @@
 struct key_comparison_side {
     struct key_folder name; /* of the folder, or of the only key */
     struct key_set keys;
+    struct exclusions exclusions;
     bool is_partial;    /* the token may not read every key in the folder */
     bool is_incomplete; /* not all of the hidden keys are secret */
 };
@@ -28,7 +29,6 @@ struct key_comparison {
     struct key_comparison_side first;
     struct key_comparison_side second;
     bool is_folder;
-    struct exclusions exclusions; /* applies to the keys of the second side */
     struct secrets secrets;
     struct key_difference *differences; /* in key order, without excluded keys and folder markers */
     uint32_t count;

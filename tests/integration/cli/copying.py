@@ -46,7 +46,7 @@ def test_diff_shows_both_sides():
     assert run("kv", "diff", "stage/db/host", "prod/db/", "--check", status=3) == text.split("--- stage/n")[0]
     assert run("kv", "diff", "stage/same", "prod/same", "--check", "--json") == "[]\n"
     run("kv", "put", "prod/same", "1", "--flags", "7")
-    assert "The flags differ: 0 and 7." in run("kv", "diff", "stage/same", "prod/same", "--check", status=3)
+    assert "The flags differ: -0 +7" in run("kv", "diff", "stage/same", "prod/same", "--check", status=3)
     assert "+1" not in run("kv", "diff", "prod/same")
 
 
@@ -63,6 +63,9 @@ def test_mistaken_names_change_nothing():
         run("kv", "copy", source, "prod/", "--yes", "--delete", status=1, says="nothing was written")
     for names in (("stage/", "stage"), ("stage/", "stage/old/"), ("stage/", "/"), ("stage/a", "stage/")):
         run("kv", "copy", *names, "--yes", status=2, says="overlap")
+    copy("--yes", "--delete", "--exclude", "a", status=1, says="all keys of the source are excluded")
+    run("kv", "copy", "stage/a", "prod/", "--yes", "--exclude", "a", status=2, says="needs two folders")
+    copy("--dry-run", "--exclude", "b", "--exclude", "database/", says="database/: warning: this --exclude")
     run("kv", "diff", "stage/a", "--check", status=2, says="two names")
     diff("--since", "1h", status=2, says="only one")
     copy(status=1, says="--yes")
@@ -117,6 +120,21 @@ def test_copy_is_one_change_with_a_message():
     assert live() == before | {"it's $HOME": "2"} and "a spare" in run("kv", "log", "it's $HOME")
     undo(output)
     assert live() == before
+
+
+def test_undo_is_promised_only_for_recorded_keys():
+    store({"stage/a": "2", "stage/cache/b": "2", "stage/notice": "2", "prod/a": "1", "prod/cache/b": "1"})
+    api("PUT", "kv/prod/notice?ttl=1h", "1")
+    assert "Only the second key has a TTL." in diff()
+    run("history", "configure", "--exclude", "prod/cache/", "--yes")
+    output = copy("--yes", says="can undo 1 of the 3 changes")
+    assert "removes the TTL" in output and "To undo:" not in output
+    undo(output.replace("To undo those", "To undo"))
+    assert [live()["prod/" + name] for name in ("a", "cache/b", "notice")] == ["1", "2", "2"]
+    run("history", "configure", "--no-exclude", "--yes")
+    run("history", "disable", "--yes")
+    assert "To undo" not in copy("--yes", says="can undo 0 of the 1 changes")
+    run("history", "enable")
 
 
 def test_copy_writes_what_it_showed():
@@ -184,7 +202,7 @@ def test_secrets_are_masked_and_stay_secret():
     copy("--yes", "--delete", *token, status=1, says="may read every key of the source")
     for prefix in ("stage/left/", "prod/right/"):
         run("secret", "remove", prefix, "--yes")
-    copy("--yes", *token, says="may not read its secret keys")
+    copy("--yes", *token, says="a token must be able to write all its keys")
     assert live()["prod/a"] == "2"
     for prefix in ("stage/both/", "prod/both/"):
         run("secret", "remove", prefix, "--yes")
@@ -233,6 +251,12 @@ def test_apps_are_previewed_and_freezes_hold():
         text = run("kv", "copy", *names, "--dry-run")
         assert "~ pool: 2 -> 4" in text and "The app is frozen" in text, text
     run("kv", "copy", "stage/bad.yaml", "prod/shop.yaml", "--yes", "--strict", status=1, says="break 1")
+    run("secret", "add", "vault/", "--yes")
+    store({"vault/shop.yaml": "pool: hunter\n"})
+    for flags in ((), ("--json", "--show-values"), ("--show-secrets",)):
+        text = run("kv", "copy", "vault/", "prod/", "--dry-run", "--expose-secrets", *flags)
+        assert "pool" in text if "--show-secrets" in flags else "hunter" not in text, text
+    run("secret", "remove", "vault/", "--yes")
     copy("--yes")
     assert live()["prod/shop.yaml"] == "pool: 4\n" and json.loads(run("app", "get", "shop")) == {"pool": 2}
     run("app", "delete", "shop", "--yes")

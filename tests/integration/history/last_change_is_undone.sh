@@ -27,7 +27,7 @@ for value in first good bad; do run kv put app/a "$value" -m "set $value"; done
 run kv put app2/a other
 bad=$(last_index app/a)
 exits 1 kv revert app/a
-has out "Last change: index $bad, put at "
+has out "Last recorded change: index $bad, put at "
 has out "set bad"
 [ "$(grep -A2 '^@@' out | tail -n 2)" = $'-good\n+bad' ] || fail "the diff is: $(cat out)"
 exits 1 kv revert app/a --json
@@ -56,14 +56,24 @@ run kv delete app/a
 run kv revert app/a --yes
 holds app/ $'app/a\tbad'
 
+note "a final slash names a folder, and a renamed key is not deleted"
+run kv put moved/old value
+run kv rename moved/old moved/new
+exits 1 kv revert moved/new --yes
+has err "raftkv kv rename"
+run kv revert moved/ --yes
+holds moved/ $'moved/old\tvalue'
+run kv put moved/old=6
+has err "put a space before a value"
+
 note "a sync is one change"
 run kv put app/b 1
 mkdir files && printf 2 >files/a && printf 3 >files/c
 run kv sync files app/ --delete --yes
-for folder in app app/; do
-    exits 1 kv revert "$folder" --yes
-    has err "add --recurse"
-done
+exits 1 kv revert app --yes
+has err "add --recurse"
+exits 1 kv revert app/ --to "$bad" --yes
+has err "add --recurse"
 run kv revert app --recurse --yes
 holds app/ $'app/a\tbad\napp/b\t1'
 
