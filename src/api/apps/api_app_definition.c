@@ -20,9 +20,8 @@
 #include "schema/schema.h"
 #include "statemachine/access/app_identity.h"
 
-enum {
-    DEFINITION_JSON_SIZE_MAX = 12 * SM_APP_RECORD_SIZE_MAX
-}; /* an escaped byte takes up to six, and a dry run adds its preview */
+/* An escaped byte takes up to six, and a dry run adds its preview. */
+enum { DEFINITION_JSON_SIZE_MAX = 12 * SM_APP_RECORD_SIZE_MAX };
 
 _Static_assert(SM_APPS_MAX == 10000 && SM_APP_DISTINCT_LAYERS_MAX == 65536,
                "an error message states these limits");

@@ -327,8 +327,8 @@ static void document_finish(struct api_call *call, const struct sm_root *root,
 
     (void)ret_streams;
     if (version_find(call, root, response, &selection)) {
-        response->body.size_max =
-            ANSWER_ELEMENT_SIZE_MAX; /* flat formats repeat the names of objects */
+        /* Flat formats repeat the names of objects. */
+        response->body.size_max = ANSWER_ELEMENT_SIZE_MAX;
         if (call->parameters.explain) {
             explanation_render(call, &selection, response);
         } else {

@@ -11,8 +11,8 @@
 /* Starts zeroed. */
 struct app_unreported {
     struct unreported_service *first;
-    struct unreported_service **
-        buckets; /* of the others; NULL until there is one, as most responses have a single service */
+    /* The other services. NULL until there is one, because most responses have a single service. */
+    struct unreported_service **buckets;
 };
 
 /* Returns the counts of the service, whose name is borrowed. If *ret_is_new, they are zero and the caller fills them in. */

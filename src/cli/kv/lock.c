@@ -29,8 +29,8 @@ static const uint64_t LOCK_FLAGS = 3304740253564472344;
 void lock_forget_session(struct lock *lock)
 {
     lock->session[0] = '\0';
-    lock->renewed_ms =
-        rk_boottime_ms(); /* a retried creation may return the session of its first attempt */
+    /* A retried creation may return the session of its first attempt. */
+    lock->renewed_ms = rk_boottime_ms();
     (void)snprintf(lock->token, sizeof(lock->token), "raftkv-lock-%016llx%016llx",
                    (unsigned long long)rk_random_u64(), (unsigned long long)rk_random_u64());
 }

@@ -11,8 +11,8 @@
 struct merge_patch {
     struct rk_buf body;
     struct rk_buf warnings; /* lines for standard error */
-    uint32_t
-        document; /* the one that has all the settings, if the value has several; otherwise 0 */
+    /* The document that has all the settings, if the value has several. Otherwise 0. */
+    uint32_t document;
 };
 
 /* Checks what does not depend on the stored value. `assignments` is not empty, and ends with NULL. Both functions report

@@ -166,8 +166,8 @@ static bool spares_fixed_settings(const struct settings *synced, const struct se
 
     app_paths_compare(&synced->sections[0].root, &live->sections[0].root, &fixed);
     app_paths_compare(&live->sections[0].root, &wanted->sections[0].root, &planned);
-    bool spares =
-        fixed.count > 0; /* otherwise the hotfix is something that the parser does not see */
+    /* Without a changed path, the hotfix is something that the parser does not see. */
+    bool spares = fixed.count > 0;
     for (size_t i = 0; spares && i < fixed.count; i++) {
         spares = app_paths_above(&planned, fixed.at[i].path) == NULL &&
                  app_paths_below(&planned, fixed.at[i].path) == NULL;
