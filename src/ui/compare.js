@@ -1,5 +1,5 @@
 // Compares two folders, and copies the selected keys in one transaction. The comparison is not live, so that a copy writes what was shown.
-import { hasStatus, isPartial, read, send } from './api.js';
+import { hasStatus, isPartial, messageOf, read, readJson, send } from './api.js';
 import { explain, openDialog, toast } from './dialog.js';
 import { diffView, entrySide } from './diff_view.js';
 import { button, div, fill, h, heading, labelled, notice, span, state } from './dom.js';
@@ -7,13 +7,14 @@ import { count, matches, number, visible } from './format.js';
 import { messageField } from './history.js';
 import { parseEntries, pathOf, versionOf } from './kv.js';
 import { tryPreview } from './preview.js';
-import { planView, TONES } from './rollback.js';
+import { commonFolder, planView, TONES } from './rollback.js';
 import { isHidden, isSecret, loadSecrets, revealButton, secrets } from './secrets.js';
 import { Table } from './table.js';
 import { parameter, searchBox } from './url.js';
 
 const OPERATIONS_MAX = 2048; // the highest max-txn-ops
 const BYTES_MAX = 1 << 20;
+const PROBED_KEYS_MAX = 100;
 const TOO_LARGE = 'The selection is too large for one transaction. Select fewer keys, or use raftkv kv copy --batches.';
 
 /** @type {Record<string, string>} */
@@ -70,19 +71,34 @@ async function apply(chosen, message) {
   });
 }
 
+/**
+ * Plans empty rollbacks to learn whether the copy can be undone, because few tokens may read the history's settings.
+ * @param {string[]} keys
+ */
+async function undoView(keys) {
+  try {
+    const index = (await readJson('status/node')).last_applied;
+    const probe = (/** @type {string} */ key, query = '') => readJson(`${pathOf(key, 'history/revert')}?to=${index}${query}`);
+    await Promise.all([keys.length > 1 && probe(commonFolder(keys), '&recurse'), ...keys.slice(0, PROBED_KEYS_MAX).map((key) => probe(key))]);
+    return h('p', {}, 'This is one change, which you can roll back in the Changes section.',
+      keys.length > PROBED_KEYS_MAX && ' Keys that are excluded from the history are not restored.');
+  } catch (error) {
+    return notice('warn', `You may be unable to roll this back. ${visible(messageOf(error))}`);
+  }
+}
+
 /** @param {string} from @param {string} to @param {Difference[]} chosen @param {Compare} view */
 async function confirmAndCopy(from, to, chosen, view) {
   if (chosen.length > OPERATIONS_MAX || chosen.reduce((sum, { source }) => sum + (source ? source.Value.length * 3 / 4 : 0), 0) > BYTES_MAX) {
     throw new Error(TOO_LARGE);
   }
   const preview = await tryPreview({ key: to, isPrefix: true }, chosen.map(({ Key, source }) => (source ? { Key, Value: source.Value } : { Key, Delete: true })));
-  await loadSecrets();
+  const [undo] = await Promise.all([undoView(chosen.map(({ Key }) => Key)), loadSecrets()]);
   const exposed = chosen.filter(({ sourceKey, Key, source }) => source && (!secrets.prefixes || (isSecret(sourceKey) && !isSecret(Key))));
   const message = messageField(`Copy ${from} to ${to}`);
   const isCopied = await openDialog({ title: `Copy to ${visible(to)}?`, verb: 'Copy', size: 'medium', submit: () => apply(chosen, message.value),
     isDanger: exposed.length > 0 || chosen.some(({ source }) => !source) },
-  h('p', {}, 'This is one change, which you can roll back in the Changes section.'),
-  ...planView(chosen, 'Keys'),
+  undo, ...planView(chosen, 'Keys'),
   // The preview masks only the values of secret target keys.
   ...exposed.length > 0 && !secrets.areRevealed ? [h('p', {}, 'To see the effect on apps, cancel and press Reveal.')] : preview.view,
   exposed.length > 0 && notice('warn', h('label', {}, h('input', { type: 'checkbox', required: true }), secrets.prefixes

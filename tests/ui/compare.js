@@ -180,3 +180,18 @@ exports['a token for two folders opens on them, is not told that nothing exists,
   await page.click('dialog button', 'Copy');
   await node.holds('staging/shop/pool', '20');
 };
+
+exports['a copy promises a rollback only if the history and the token allow one'] = async ({ page }) => {
+  const node = await open(page, 'm/', 'n/', { 'm/a': '1', 'm/cache': '1' }, [rule('', 'write'), rule('o/private/', 'deny')]);
+  for (const [to, config, text] of [['n/', { Enabled: true }, 'which you can roll back'], ['o/', { Enabled: true }, 'roll this back. Permission denied'],
+    ['p/', { Exclude: ['p/cache'] }, 'excluded prefix'], ['q/', { Enabled: false }, 'unable to roll this back']]) {
+    await node.put('history/config', config);
+    await page.open(node, 'compare');
+    await page.sees('.blank', 'Enter two folders');
+    await page.open(node, `compare?from=m/&to=${to}`);
+    await review(page);
+    await page.sees('dialog', text);
+    await page.press('Escape');
+  }
+  await node.put('history/config', { Enabled: true });
+};
