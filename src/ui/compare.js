@@ -20,6 +20,9 @@ const TOO_LARGE = 'The selection is too large for one transaction. Select fewer 
 /** @type {Record<string, string>} */
 const LABELS = { create: 'only in the source', update: 'differs', delete: 'only in the target' };
 
+// Only the router knows the current view, which it replaces when the secret prefixes change.
+const compareAgain = () => dispatchEvent(new Event('hashchange'));
+
 /** @param {string} text */
 const folderOf = (text) => text.replace(/^\/+/, '').replace(/[^/]$/, '$&/');
 
@@ -87,8 +90,8 @@ async function undoView(keys) {
   }
 }
 
-/** @param {string} from @param {string} to @param {Difference[]} chosen @param {Compare} view */
-async function confirmAndCopy(from, to, chosen, view) {
+/** @param {string} from @param {string} to @param {Difference[]} chosen */
+async function confirmAndCopy(from, to, chosen) {
   if (chosen.length > OPERATIONS_MAX || chosen.reduce((sum, { source }) => sum + (source ? source.Value.length * 3 / 4 : 0), 0) > BYTES_MAX) {
     throw new Error(TOO_LARGE);
   }
@@ -106,7 +109,7 @@ async function confirmAndCopy(from, to, chosen, view) {
   if (isCopied) {
     preview.follow();
     toast(`Changed ${count(chosen.length, 'key')} in ${visible(to)}`);
-    view.navigate();
+    compareAgain();
   }
 }
 
@@ -122,7 +125,7 @@ function showResult({ from, to, differences, sameCount, warnings }, view) {
   const copy = button('Copy', async () => {
     if (!isBusy) {
       isBusy = true;
-      await confirmAndCopy(from, to, differences.filter(({ name }) => selected.has(name)), view).catch((error) => toast(explain(error), 'bad'));
+      await confirmAndCopy(from, to, differences.filter(({ name }) => selected.has(name))).catch((error) => toast(explain(error), 'bad'));
       isBusy = false;
     }
   }, 'primary');
@@ -159,7 +162,7 @@ export class Compare {
     this.result = div('');
     const submit = (/** @type {Event} */ event) => {
       event.preventDefault();
-      dispatchEvent(new Event('hashchange'));
+      compareAgain();
     };
     this.element = div('', heading('Compare folders', null, this.filter), h('form', { class: 'folders', submit },
       ...[['Source', 'from'], ['Target', 'to']].map(([label, name]) => labelled(label, searchBox(`${label} folder`, () => {}, name, 'text'))),

@@ -24,7 +24,7 @@ import { Watch } from './watch.js';
 
 const PULSE_MS = 1500;
 const STATUS_TIMEOUT_MS = 6000;
-const SECTIONS_WITH_VALUES = ['apps', 'keys', 'watch', 'changes'];
+const SECTIONS_WITH_VALUES = ['apps', 'keys', 'watch', 'changes', 'compare'];
 
 /** @type {Record<string, new (signal: AbortSignal) => View>} */
 const VIEWS = {

@@ -195,3 +195,20 @@ exports['a copy promises a rollback only if the history and the token allow one'
   }
   await node.put('history/config', { Enabled: true });
 };
+
+exports['a comparison masks a key that becomes secret while it is open'] = async ({ page }) => {
+  const node = await open(page, 'r/', 's/', { 'r/pin': 'hunter4' });
+  await page.click('summary', 'pin');
+  await page.sees('ins', 'hunter4');
+  await node.put('secret-prefix/r/');
+  await page.misses('main', 'hunter4');
+};
+
+exports['the comparison is repeated after a copy during which the secret prefixes changed'] = async ({ page }) => {
+  const node = await open(page, 't/', 'u/', { 't/pool': '1' });
+  await review(page);
+  await node.put('secret-prefix/elsewhere/');
+  await page.sees('main .primary:disabled');
+  await page.click('dialog button', 'Copy');
+  await page.sees('.pager', '0 differences');
+};
