@@ -212,3 +212,24 @@ exports['the comparison is repeated after a copy during which the secret prefixe
   await page.click('dialog button', 'Copy');
   await page.sees('.pager', '0 differences');
 };
+
+exports['a copy reports a schema violation and a freeze'] = async ({ page }) => {
+  const { node } = await secured();
+  await node.put('kv/w/app.json', '{"port": 1}');
+  await node.put('schema/w/?format=json', { properties: { port: { type: 'integer' } } });
+  await node.put('apps/definition/frozen', { Layers: [{ Name: 'w/app.json' }] });
+  await node.get('app/frozen');
+  await node.fetch('/v1/apps/freeze/frozen', { method: 'PUT', headers: { ...node.headers, 'X-Raftkv-Message': 'Holiday' } });
+  await open(page, 'v/', 'w/', { 'v/app.json': '{"port": 2}', 'v/bad.json': '{"port": "two"}' });
+  await review(page);
+  await page.sees('dialog .preview', 'after the freeze');
+  await page.click('dialog button', 'Copy');
+  await page.sees('dialog .notice.bad', 'w/bad.json, line 1, column 10: expected integer');
+  assert.strictEqual(await node.value('w/app.json'), '{"port": 1}');
+  await page.press('Escape');
+  await page.click('input[value="bad.json"]');
+  await page.click('main .primary');
+  await page.click('dialog button', 'Copy');
+  await page.sees('#warning', 'is frozen');
+  await page.sees('#follow', 'Waits for the freeze: frozen');
+};
