@@ -21,7 +21,9 @@ static bool has_prefix_in_query(const struct api_call *call)
         /* ?keys resembles "key", but is a flag of listings that a client may add to any request. */
         const bool is_flag = strcmp(field->name, "keys") == 0 &&
                              parameter_flag_word(field->value) != FLAG_WORD_OTHER;
-        if (!is_flag && request_strip_slashes(rk_bytes_of(field->value)).size > 0 &&
+        /* ?name=nightly-cleanup labels the request, whereas ?name=app/ seems to be a folder. */
+        const bool is_label = strcmp(field->name, "name") == 0 && strchr(field->value, '/') == NULL;
+        if (!is_flag && !is_label && request_strip_slashes(rk_bytes_of(field->value)).size > 0 &&
             field_hints_is_like(rk_bytes_of(field->name), field_hints_prefixes)) {
             return true;
         }

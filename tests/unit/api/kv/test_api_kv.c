@@ -187,7 +187,8 @@ START_TEST(parameter_that_resembles_a_prefix_does_not_empty_the_store)
 {
     static const char *const targets[] = {
         "/v1/kv/?recurse&dir=a/",    "/v1/kv/?recurse&Prefix=a/", "/v1/kv/?recurse&key_prefix=a/",
-        "/v1/kv/?recurse&prefxi=a/", "/v1/kv/?recurse&keys=a/",   "/v1/kv/?recurse&folder=1"};
+        "/v1/kv/?recurse&prefxi=a/", "/v1/kv/?recurse&keys=a/",   "/v1/kv/?recurse&folder=1",
+        "/v1/kv/?recurse&name=a/"};
 
     put("/v1/kv/b", "2");
     ck_assert_uint_eq(send_text("DELETE", targets[_i], "")->status, 400);
@@ -202,7 +203,7 @@ START_TEST(parameters_of_consul_clients_are_not_taken_for_a_prefix)
         "index=1&wait=1s&stale=true&max_stale=1s&cached=true&hash=h&filter=f",
         "consistent=true&near=_agent&node-meta=a:b&relay-factor=1&local-only=true&connect=true",
         "merge-central-config=true&global=true&namespace=default&datacenter=dc1&tag=t&note=n",
-        "flags=1&separator=-&raw=false&keys=false&keys=True"};
+        "flags=1&separator=-&raw=false&keys=false&keys=True&name=nightly-cleanup"};
     char target[256];
 
     put("/v1/kv/b", "2");
@@ -606,7 +607,7 @@ TEST_SUITE(api_kv)
     tcase_add_test(tcase, case_17_delete_recurse_takes_the_prefix);
     tcase_add_loop_test(tcase, false_recurse_deletes_one_key, 0, 5);
     tcase_add_test(tcase, prefix_in_a_parameter_does_not_empty_the_store);
-    tcase_add_loop_test(tcase, parameter_that_resembles_a_prefix_does_not_empty_the_store, 0, 6);
+    tcase_add_loop_test(tcase, parameter_that_resembles_a_prefix_does_not_empty_the_store, 0, 7);
     tcase_add_loop_test(tcase, parameters_of_consul_clients_are_not_taken_for_a_prefix, 0, 5);
     tcase_add_test(tcase, only_three_parameters_of_the_api_resemble_a_prefix);
     tcase_add_test(tcase, false_recurse_does_not_conflict_with_cas);
