@@ -214,8 +214,8 @@ static void steps_render(struct rk_json *json, step_render_fn *render, const str
 
     for (uint32_t i = 0; i < app->definition.layers.count; i++) {
         const struct rk_bytes layer = app->definition.layers.items[i].name;
-        if (sm_app_layers_have(&stable->layers,
-                               layer)) { /* reverting a new layer would delete it */
+        /* Reverting a new layer would delete it. */
+        if (sm_app_layers_have(&stable->layers, layer)) {
             layer_render(json, render, view, layer, app->stable_index, keeps_secrets);
         }
     }
