@@ -112,6 +112,7 @@ END_TEST
 
 TEST_SUITE(link_progress)
 {
+    tcase_set_tags(tcase, "native"); /* progress comes from TCP_INFO */
     tcase_add_checked_fixture(tcase, set_up, close_all);
     tcase_add_test(tcase, progress_keeps_a_request_and_its_successors_until_it_stalls);
     tcase_add_test(tcase, progress_does_not_keep_a_request_of_another_class);
