@@ -190,8 +190,9 @@ enum cli_exit cmd_kv_delete(struct cli *cli, const struct args *args)
         fputs("raftkv: kv delete: the key is empty\n", cli->err);
         return CLI_USAGE;
     }
-    if (args_has(args, ARGS_RECURSE) && args_operand(args, 0)[0] == '/' &&
-        is_empty(args_operand(args, 0))) {
+    const bool is_slash = args_has(args, ARGS_RECURSE) && args_operand(args, 0)[0] == '/' &&
+                          is_empty(args_operand(args, 0));
+    if (is_slash && args_has(args, ARGS_DRY_RUN)) {
         return cli_fail(cli, CLI_REFUSED, "keys cannot begin with a slash; " KEY_ADVICE_FOR_ALL);
     }
     if (args_has(args, ARGS_RECURSE) && !neighbors_warn(cli, args_operand(args, 0))) {
@@ -212,6 +213,8 @@ enum cli_exit cmd_kv_delete(struct cli *cli, const struct args *args)
         kv_write_run(call_begin(cli, "DELETE", "/v1/kv/", args_operand(args, 0)), args);
     if (result == CLI_DONE && count >= 0) {
         fprintf(cli->err, "Deleted %lld key%s.\n", count, count == 1 ? "" : "s");
+    } else if (result != CLI_DONE && is_slash) {
+        cli_note(cli, KEY_ADVICE_FOR_ALL);
     }
     return result;
 }

@@ -148,7 +148,7 @@ for word in undo rollback; do
     has err "did you mean \`raftkv kv revert\`?"
 done
 exits 1 kv delete / --recurse
-advice=$(grep -o 'to select all keys.*' err) || fail "no advice: $(cat err)"
+advice=$(grep -o 'to select all keys, pass.*' err) || fail "no advice: $(cat err)"
 exits 2 kv forget '' --recurse
 has err "$advice"
 finish
