@@ -183,13 +183,13 @@ static uint32_t wanted_level(const struct node_context *context, const struct no
 static uint32_t level_to_propose(const struct node_context *context, const struct node_peers *peers,
                                  uint32_t level)
 {
+    /* After a restart, entries that are not applied yet may have raised the level. */
+    if (!context_has_applied_earlier_terms(context)) {
+        return 0;
+    }
     if (!context->is_new_cluster || sm_feature_level(context->sm) != RK_FEATURE_LEVEL_FIRST ||
         feature_support(context, peers, SM_VERSIONS_LEVEL) != FEATURE_SUPPORTED) {
         return level == SM_VERSIONS_LEVEL ? best_versions_level(context, peers) : level;
-    }
-    /* After a restart, entries that are not applied yet may show that the cluster is no longer new. */
-    if (!context_has_applied_earlier_terms(context)) {
-        return 0;
     }
     /* A lower level would tell the followers of a new cluster not to enable key history. */
     return level > SM_VERSIONS_LEVEL ? level : best_versions_level(context, peers);
