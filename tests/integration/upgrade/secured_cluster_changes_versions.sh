@@ -1,7 +1,7 @@
 #!/bin/bash
 # The previous release sets up a secured cluster and a proxy. They are upgraded and downgraded in a random order, while
-# programs behind the proxy write and hold a lock. No acknowledged write, lock or instance is lost, and no file is edited.
-# SEED selects the order.
+# programs behind the proxy write and hold a lock. No acknowledged write, lock or instance is lost, no lookup misses an
+# instance, and no file is edited. SEED selects the order.
 # shellcheck disable=SC2317 # wait_for calls the conditions
 if [ "${1:-}" != --inside ]; then
     if ! unshare --net ip link set lo up 2>/dev/null; then
@@ -37,6 +37,22 @@ keep_writing() {
         number=$((number + 1))
         [ "$(proxied PUT "kv/jobs/done/$number" $number)" != true ] || echo "jobs/done/$number $number" >>acknowledged
         pause 0.02
+    done
+}
+
+# Asks the proxy and each member in turn. One that is restarting may refuse, but no answer may lack an instance.
+keep_looking_up() {
+    local token server expected answer
+    token=$(cat m1/private/management.token)
+    while [ -e running ]; do
+        for server in "http://127.0.0.1:$PORT" "https://$NET".{1,2,3}:8500; do
+            expected=$(cat offered)
+            answer=$(curl -sf --noproxy '*' -m 30 --cacert m1/ca.pem -H "X-Consul-Token: $token" \
+                "$server/v1/health/service/web?passing") || continue
+            jq -r --arg server "$server" --argjson expected "$expected" \
+                '"\($server) lacks \($expected - map(.Service.ID))"' <<<"$answer" >>lookups
+        done
+        pause 0.05
     done
 }
 
@@ -76,6 +92,8 @@ nothing_is_lost() {
         proxied PUT "agent/check/pass/service:$id" || fail "the instance $id is lost"
     done
     [ "$(proxied GET 'health/service/web?passing' | jq length)" = ${#instances[@]} ] || fail "not ${#instances[@]} instances"
+    jq -nc '$ARGS.positional' --args "${instances[@]}" >offered.new && mv offered.new offered
+    ! grep -vF ' lacks []' lookups || fail "an instance has left the lookups"
 }
 
 instance_add() {
@@ -124,25 +142,31 @@ sha256sum m?/raftkv.conf m?/*.env >settings
 
 instances=()
 instance_add
-touch running acknowledged
+touch running acknowledged lookups
+echo '[]' >offered
 keep_writing &
 writer=$!
+keep_looking_up &
+reader=$!
 # The command ends when it reads a line. The TTL is short enough that the session needs renewals between the restarts.
 exec {holding}> >(exec raftkv lock --addr "127.0.0.1:$PORT" --ttl $((15 * SLOW))s jobs/lock -- head -n 1)
 locker=$!
-CHILDREN+=("$writer" "$locker")
+CHILDREN+=("$writer" "$reader" "$locker")
 wait_for 30 "the lock" holder
 first_holder=$(holder)
+nothing_is_lost
 
 RANDOM=${SEED:-1}
 change_to "$NEW_RELEASE"
 change_to "$OLD_RELEASE"
 change_to "$NEW_RELEASE"
+nothing_is_lost
 
 rm running
 echo >&"$holding"
 wait_for 30 "raftkv lock to exit" test ! -e /proc/$locker
 wait $locker || fail "raftkv lock exited with $?"
-wait $writer
-note "$(wc -l <acknowledged) writes were acknowledged"
+wait $writer $reader
+[ "$(cut -d ' ' -f 1 lookups | sort -u | wc -l)" -eq 4 ] || fail "a server has answered no lookup"
+note "$(wc -l <acknowledged) writes were acknowledged, and $(wc -l <lookups) lookups were complete"
 machines_finish
