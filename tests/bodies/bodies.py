@@ -235,14 +235,17 @@ def test_queued_write_is_charged_for_its_log_entry():
 
 
 def test_waiting_queries_keep_no_body():
+    # A query with a future index would release its body by returning after 10 s.
+    index = json.loads(call("GET", "/v1/status/node").body)["last_applied"]
     with contextlib.ExitStack() as stack:
         for method, path, rest in ROUTES:
             if method == "GET":
-                target = example(path, rest) + "?index=1000000000&wait=5m"
+                target = example(path, rest) + f"?index={index}&wait=5m"
                 for size in 4 * KIB, MIB:
                     stack.enter_context(Upload(method, target, size, False, ROOT)).finish()
         wait_for("the queries", lambda: metric("watchers") >= 40)
         wait_for_empty_budget()
+        check(metric("watchers") >= 40, "the queries have returned")
 
 
 def test_waiting_heartbeats_keep_no_body():

@@ -13,7 +13,7 @@ from patient import Patient
 
 ROOT = "11111111-1111-4111-8111-111111111111"
 LIMIT, ADMITTED, SHARE = 400, 350, 311
-STREAM, QUERY = "/v1/watch/quiet/", "/v1/kv/quiet?index=1000000000&wait=10m"
+STREAM = "/v1/watch/quiet/"
 CARELESS, OTHER = "127.0.0.77", "127.0.0.78"
 
 
@@ -88,10 +88,11 @@ def test_invented_tokens_count_as_their_address():
 def test_blocking_query_counts_for_its_token_on_a_reused_connection():
     with Stage() as stage:
         careless, other = stage.token("leaky"), stage.token("fleet")
+        index = stage.ask("/v1/kv/quiet").headers["X-Consul-Index"]  # a future index waits only 10 s
         for _ in range(250):
             link = stage.connect()
             stage.ask("/v1/kv/a", other, link=link).read()
-            link.request("GET", QUERY, headers={"X-Consul-Token": careless})
+            link.request("GET", f"/v1/kv/quiet?index={index}&wait=10m", headers={"X-Consul-Token": careless})
         wait_for("the queries", lambda: stage.metric("watchers") == 250)
         check(stage.leak(lambda: stage.ask(STREAM, careless)) <= SHARE - 250, "the queries were not counted")
         same(stage.ask(STREAM, other).status, 200)
