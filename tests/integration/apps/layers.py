@@ -7,6 +7,8 @@ from pathlib import Path
 from commands import document, put, run, write
 from harness.cases import cases_in, run_cases, same
 
+PORTS: dict[str, int] = {}
+
 
 def warnings(line: str, stdin: str = "") -> list[str]:
     done = subprocess.run(["raftkv", *shlex.split(line)], input=stdin, capture_output=True, text=True,
@@ -19,7 +21,9 @@ def places(found: list[str]) -> list[str]:
 
 
 def program(name: str, flags: str = "") -> str:
-    return f"app run {name} --port 80 --no-restart --pristine {flags} -- /usr/bin/env"
+    # At a shared port, it would warn that it has displaced another app's failed instance.
+    port = PORTS.setdefault(name, 8000 + len(PORTS))
+    return f"app run {name} --port {port} --no-restart --pristine {flags} -- /usr/bin/env"
 
 
 def test_order_reaches_every_format() -> None:
