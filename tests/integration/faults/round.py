@@ -119,8 +119,8 @@ class Round:
         began = now()
         wait_for("a write accepted after healing", self.write_one, 5 * self.slow)
         self.drawn["write_ms"] = round((now() - began) * 1000)
-        wait_for("the members settled", self.members_settle, 15 * self.slow)
-        wait_for("every member ready", self.all_ready, 10 * self.slow)
+        # A wiped member that has just started does not yet say that it must be replaced.
+        wait_for("the members settled and ready", lambda: self.members_settle() and self.all_ready(), 25 * self.slow)
         self.drawn["happened"] = dict(self.stage.happened, elections=self.elections())
         self.read_all()
         wait_for("all members at the same index, with the same bytes", self.is_level, 10 * self.slow)
