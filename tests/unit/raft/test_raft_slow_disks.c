@@ -1,8 +1,8 @@
-/* Elections and leadership when a write takes about as long as the election timeout, or longer. */
+/* Elections and leadership when a write or an append takes about as long as the election timeout, or longer. */
 #include "support/raft_cluster.h"
 #include "support/run.h"
 
-enum { TIMEOUT_MS = 400, VOTE_MS = 1500, PATIENCE_MS = 30000, SEEDS = 24 };
+enum { TIMEOUT_MS = 400, VOTE_MS = 1500, APPEND_MS = 3600, PATIENCE_MS = 30000, SEEDS = 24 };
 
 static struct cluster *cluster;
 
@@ -12,7 +12,7 @@ static raft_node_id start(int seed)
                                                     .seed = (uint64_t)seed,
                                                     .election_timeout_ms = TIMEOUT_MS,
                                                     .heartbeat_interval_ms = 50,
-                                                    .append_patience_ms = 3600,
+                                                    .append_patience_ms = APPEND_MS,
                                                     .latency_ms_min = 1,
                                                     .latency_ms_max = 2});
     const raft_node_id leader = cluster_await_leader(cluster, PATIENCE_MS);
@@ -159,6 +159,45 @@ START_TEST(leader_whose_fast_disk_hangs_leaves_to_distant_followers)
 }
 END_TEST
 
+START_TEST(leader_that_steps_down_leaves_the_election_to_the_others)
+{
+    const raft_node_id leader = start(_i);
+    const struct raft_event step_down = {.type = RAFT_EVENT_STEP_DOWN};
+
+    ck_assert_int_eq(cluster_step(cluster, next_after(leader), step_down), RK_NOT_LEADER);
+    ck_assert_int_eq(cluster_step(cluster, leader, step_down), RK_OK);
+    cluster_elapse(cluster, PATIENCE_MS);
+    ck_assert_uint_ne(cluster_leader(cluster), 0);
+    ck_assert_uint_ne(cluster_leader(cluster), leader);
+}
+END_TEST
+
+/* The append never arrives, so the follower has the entry only if the leader sends it again. */
+START_TEST(append_is_sent_again_only_once_it_has_stopped_arriving)
+{
+    const raft_node_id leader = start(_i);
+    const raft_node_id follower = next_after(leader);
+    const struct cluster_log *log = cluster_node(cluster, follower)->log;
+    const uint32_t count = log->count;
+    const struct raft_event arriving = {.type = RAFT_EVENT_APPEND_PROGRESS, .peer = follower};
+    const struct raft_event removed = {.type = RAFT_EVENT_APPEND_PROGRESS, .peer = 9};
+
+    ck_assert_int_eq(cluster_propose(cluster, leader, 1), RK_OK);
+    ck_assert_uint_gt(cluster_drop(cluster, RAFT_APPEND_REQUEST, leader, follower), 0);
+    for (uint32_t i = 0; i < 6; i++) {
+        ck_assert_int_eq(cluster_step(cluster, leader, arriving), RK_OK);
+        cluster_elapse(cluster, APPEND_MS / 2);
+    }
+    ck_assert_uint_eq(log->count, count);
+
+    /* A report can come after its peer has been removed, or at a node that no longer leads. */
+    ck_assert_int_eq(cluster_step(cluster, leader, removed), RK_OK);
+    ck_assert_int_eq(cluster_step(cluster, next_after(follower), arriving), RK_OK);
+    cluster_elapse(cluster, APPEND_MS / 2 + TIMEOUT_MS);
+    ck_assert_uint_eq(log->count, count + 1);
+}
+END_TEST
+
 TEST_SUITE(raft_slow_disks)
 {
     tcase_add_checked_fixture(tcase, NULL, tear_down);
@@ -169,4 +208,6 @@ TEST_SUITE(raft_slow_disks)
     tcase_add_loop_test(tcase, leader_whose_fast_disk_hangs_leaves_to_distant_followers, 0, 2);
     tcase_add_loop_test(tcase, transfer_under_load_reaches_its_slow_target, 0, 4);
     tcase_add_loop_test(tcase, leader_with_a_long_write_stays_if_the_others_are_slow_too, 0, 2);
+    tcase_add_loop_test(tcase, leader_that_steps_down_leaves_the_election_to_the_others, 0, SEEDS);
+    tcase_add_loop_test(tcase, append_is_sent_again_only_once_it_has_stopped_arriving, 0, 2);
 }
