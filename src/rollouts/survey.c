@@ -439,7 +439,7 @@ static void other_add(const struct visit *it)
     it->survey->tally.canaries_count += instance->is_canary && (is_eligible || !it->is_overdue);
     if (is_eligible) {
         eligible_add(it);
-    } else if (is_healthy(it) && !it->is_overdue && may_be_dead(it)) {
+    } else if (!it->is_overdue && may_be_dead(it)) {
         (void)canary_rank(it, false); /* it keeps its place ahead of older canaries */
         it->survey->tally.awaited_canaries_count++;
     }

@@ -110,7 +110,7 @@ struct survey_tally {
     /* Not chosen, but perhaps running a change that has not passed its first step. */
     uint32_t canaries_count;
     uint64_t canary_number; /* the latest candidate among the eligible and awaited canaries */
-    uint32_t awaited_canaries_count; /* healthy, but not eligible until they report */
+    uint32_t awaited_canaries_count; /* not eligible until they report their return */
     uint32_t tried_count;            /* uncured instances that this step has returned */
 
     /* Healthy instances that were told to switch to the target of a rollback. */

@@ -75,6 +75,30 @@ START_TEST(returning_canary_keeps_its_place_ahead_of_an_older_one)
 }
 END_TEST
 
+/* Instance 1 still runs version 2 when version 3 makes instance 0 fail. */
+START_TEST(failed_canary_keeps_its_place_ahead_of_an_older_one)
+{
+    fleet.definition.policy.max_unavailable = (struct sm_app_amount){SM_APP_INSTANCES, 3};
+    rollout_start("2,100%", COUNT);
+    adopt_range(0, 1);
+    steps_set("1,100%");
+    push(V3);
+    tick();
+    adopt_range(0, 0);
+    update(0, REGISTRY_CRITICAL);
+    replica.time_ms += BAKE_MS;
+    tick();
+    EXPECT("failed/unhealthy 1 32111");
+    ck_assert(control(SM_APP_RETRY, 0));
+    merge_layers();
+    wait_ms(MARGIN_MS);
+    EXPECT("running 1 11111");
+    adopt_range(1, 1);
+    wait_ms(TIMEOUT_MS);
+    EXPECT("running 1 14111");
+}
+END_TEST
+
 /* Instance 0 hangs with version 2, and rejects the versions 1 and 3. */
 START_TEST(next_change_goes_to_the_canary_that_still_runs_a_candidate)
 {
@@ -243,6 +267,7 @@ TEST_SUITE(rollout_blame)
                         0, 2);
     tcase_add_loop_test(tcase, next_change_waits_for_a_sign_of_life_from_a_returning_canary, 0, 3);
     tcase_add_test(tcase, returning_canary_keeps_its_place_ahead_of_an_older_one);
+    tcase_add_test(tcase, failed_canary_keeps_its_place_ahead_of_an_older_one);
     tcase_add_test(tcase, next_change_goes_to_the_canary_that_still_runs_a_candidate);
     tcase_add_loop_test(tcase, apps_in_one_process_choose_different_canaries, 0, 3);
     tcase_add_test(tcase, only_process_tries_one_candidate_after_the_other);
