@@ -14,7 +14,7 @@ cd build-arm64
 
 # The default CPU has pointer authentication, which is very slow to emulate.
 export QEMU_CPU=neoverse-n1
-export CK_EXCLUDE_TAGS=native # qemu-user lacks seccomp, memory limits and TCP_INFO
+export CK_EXCLUDE_TAGS=native # qemu-user lacks seccomp, memory limits, TCP_INFO and sequential consistency
 status=0
 tests_forget .
 # shellcheck disable=SC2016 # make expands it

@@ -132,5 +132,11 @@ TEST_SUITE(root)
     tcase_add_test(tcase, held_root_keeps_its_version_from_being_freed);
     tcase_add_test(tcase, equal_versions_are_told_apart);
     tcase_add_test_raise_signal(tcase, slot_used_twice_aborts, SIGABRT);
+}
+
+/* On x86, qemu-user lets a load-acquire overtake a store-release, which an arm64 CPU never does. */
+TEST_SUITE(root_race)
+{
+    tcase_set_tags(tcase, "native");
     tcase_add_test(tcase, readers_and_publisher_race_without_harm);
 }
