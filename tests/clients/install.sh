@@ -6,13 +6,16 @@ set -eu
 here=$(cd "$(dirname "$0")" && pwd)
 into=$1
 
+# Tests that run at the same time share the directory.
+mkdir -p "$into"
+exec 9<"$into"
+flock 9
+
 [ -d "$into/node_modules/consul" ] && cmp -s "$here/package.json" "$into/package.json" && exit 0
 command -v node >/dev/null || { echo "node is not installed"; exit 77; }
 command -v npm >/dev/null || { echo "npm is not installed"; exit 77; }
-mkdir -p "$into"
 rm -rf "$into/node_modules"
-cp "$here/package.json" "$into/.package.json"
-mv "$into/.package.json" "$into/package.json"
+cp -f "$here/package.json" "$into/package.json"
 if ! (cd "$into" && timeout 90 npm install --silent --ignore-scripts --no-audit --no-fund --no-package-lock \
     --fetch-retries 1 --fetch-timeout 20000 </dev/null >npm.log 2>&1); then
     rm -f "$into/package.json"
