@@ -12,10 +12,10 @@
 #include "cli/settings_text.h"
 #include "cli/transfer.h"
 
-enum { PROXY_ANSWER_MS = 5000, TEXT_SIZE = 128 };
+enum { PROXY_ANSWER_MS = 5000, PROXY_PORT_DEFAULT = 8500, TEXT_SIZE = 128 };
 
 /* The port is that from `cluster join`, or else the default. */
-static void proxy_url_write(char ret[TEXT_SIZE])
+static uint16_t proxy_port(void)
 {
     char path[PATH_MAX];
     char port[sizeof("65535")] = "";
@@ -27,8 +27,8 @@ static void proxy_url_write(char ret[TEXT_SIZE])
         (void)settings_text_get(rk_buf_bytes(&text), "PROXY_PORT", port, sizeof(port));
     }
     rk_buf_done(&text);
-    (void)snprintf(ret, TEXT_SIZE, "http://127.0.0.1:%s/v1/agent/self",
-                   rk_parse_u64(port, &number) == RK_OK ? port : "8500");
+    return rk_parse_u64(port, &number) == RK_OK && number <= UINT16_MAX ? (uint16_t)number
+                                                                        : PROXY_PORT_DEFAULT;
 }
 
 enum verdict { VERDICT_NO_PROXY, VERDICT_PENDING, VERDICT_TAKEN, VERDICT_FREE };
@@ -52,14 +52,14 @@ static enum verdict verdict_read(CURL *easy, const char *name)
 }
 
 /* The request has no token, because any user can listen on the port of a stopped proxy. */
-static enum verdict proxy_ask(const char *name, uint32_t timeout_ms)
+static enum verdict proxy_ask(uint16_t port, const char *name, uint32_t timeout_ms)
 {
     CURL *easy = curl_easy_init();
     struct client_response response;
     char text[TEXT_SIZE];
 
     client_response_init(&response);
-    proxy_url_write(text);
+    (void)snprintf(text, sizeof(text), "http://127.0.0.1:%u/v1/agent/self", (unsigned)port);
     curl_easy_setopt(easy, CURLOPT_URL, text);
     curl_easy_setopt(easy, CURLOPT_PROXY, "");
     curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
@@ -73,6 +73,11 @@ static enum verdict proxy_ask(const char *name, uint32_t timeout_ms)
     curl_easy_cleanup(easy);
     client_response_done(&response);
     return verdict;
+}
+
+bool own_host_proxy_has_name(uint16_t port, const char *name)
+{
+    return proxy_ask(port, name, PROXY_ANSWER_MS) == VERDICT_FREE;
 }
 
 /* A token that may not read counts as finding nothing. */
@@ -102,7 +107,7 @@ static bool name_check(struct call *call, const char *name, bool *ret_is_taken)
     const char *notes = reply_text(json_object_get(call_json(call), PROXY_CHECK), "Notes");
     *ret_is_taken = false;
     if (call->response.source[0] != '\0' && !boot_is_in(boot_read(), notes)) {
-        const enum verdict verdict = proxy_ask(name, call->request.timeout_ms);
+        const enum verdict verdict = proxy_ask(proxy_port(), name, call->request.timeout_ms);
         const bool is_elsewhere = *notes != '\0' && !boot_is_via(call->response.source, notes);
         const bool may_yield =
             verdict == VERDICT_PENDING || given == NULL || *given == '\0' || was_taken;

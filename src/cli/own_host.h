@@ -15,6 +15,9 @@
 /* Stores the name of the machine's proxy, or NULL if it has none or has had to give it up. */
 RK_MUST_USE bool own_host_name(struct call *call, const char **ret);
 
+/* Whether the proxy at this loopback port answers, and neither has given up `name` nor is still deciding. */
+bool own_host_proxy_has_name(uint16_t port, const char *name);
+
 struct own_host {
     const char *node;    /* NULL after a failure */
     const char *address; /* the machine's, as the members see it, or "" */

@@ -99,8 +99,8 @@ upgrade_keeps_everything_in_real_folders() {
     eventually on 1 'sudo raftkv doctor'
 }
 
-# Only a proxy with a name registers its services again, and an upgrade gives it none.
-proxy_is_named() {
+# These systems are containers, so the command sees another boot ID than the proxy in its sandbox.
+machine_joins_again_under_its_name() {
     on 1 'sudo raftkv cluster invite --service web | ssh 10.0.0.20 sudo raftkv cluster join --node m20'
 }
 
@@ -177,7 +177,7 @@ steps=(
     upgrade_keeps_everything_in_real_folders
     member_and_proxy_are_downgraded_and_upgraded
     node_starts_with_a_data_disk_and_without_its_backup_disk
-    proxy_is_named
+    machine_joins_again_under_its_name
     backups_are_copied_away
     service_registers_once_after_the_backup
     all_members_are_lost_and_rebuilt

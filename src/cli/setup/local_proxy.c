@@ -273,7 +273,8 @@ bool local_proxy_set_up(struct site *site, const struct invitation *invitation, 
 
     port = port != 0 ? port : old_port;
     (void)snprintf(proxy.address, sizeof(proxy.address), "127.0.0.1:%u", (unsigned)port);
-    const bool is_there = port == old_port && is_running(&proxy);
+    const uint16_t running_port = is_running(&proxy) ? old_port : 0;
+    const bool is_there = port == running_port;
     const int error = is_there ? 0 : port_try(port);
     if (error != 0) {
         cli_note(site->cli,
@@ -287,7 +288,7 @@ bool local_proxy_set_up(struct site *site, const struct invitation *invitation, 
     name_recorded(site, old_name);
     if (prefix != NULL) {
         (void)defaults_host_name(prefix, proxy.name);
-    } else if (!machine_name_claim(site, invitation, name, proxy.name)) {
+    } else if (!machine_name_claim(site, invitation, name, running_port, proxy.name)) {
         return false;
     }
     const char *const settings[][2] = {

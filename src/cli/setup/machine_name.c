@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/net/http_status.h"
 #include "cli/boot.h"
+#include "cli/own_host.h"
 #include "cli/setup/node_process.h"
 #include "cli/setup/requests.h"
 
@@ -15,6 +16,7 @@ enum holder { HOLDER_NONE, HOLDER_SELF, HOLDER_OTHER };
 
 struct claim {
     struct site *site;
+    uint16_t proxy_port; /* of this machine's running proxy, or 0 */
     char previous[CREDENTIALS_TOKEN_SIZE];
     char name[RK_NODE_NAME_SIZE_MAX + 1]; /* that was granted */
     char reason[400];
@@ -113,29 +115,37 @@ static bool choose(struct claim *claim, bool is_new, char name[RK_NODE_NAME_SIZE
 
 /* -- who has a name -- */
 
-static bool holder_read(struct site *site, const char *name, enum holder *ret)
+/* In a system container, commands see the container's boot ID, and the proxy in its sandbox sees the kernel's. */
+static bool is_own_check(const struct claim *claim, const char *name, const char *notes)
+{
+    return boot_is_in(boot_read(), notes) ||
+           (claim->proxy_port != 0 && own_host_proxy_has_name(claim->proxy_port, name));
+}
+
+static bool holder_read(const struct claim *claim, const char *name, enum holder *ret)
 {
     char path[RK_NODE_NAME_SIZE_MAX + 48];
 
     (void)snprintf(path, sizeof(path), "/v1/agent/checks?consistent&node=%s", name);
-    json_t *checks = requests_fetch(site, "GET", path, NULL);
+    json_t *checks = requests_fetch(claim->site, "GET", path, NULL);
     const char *notes = reply_text(json_object_get(checks, PROXY_CHECK), "Notes");
-    *ret = *notes == '\0'                   ? HOLDER_NONE
-           : boot_is_in(boot_read(), notes) ? HOLDER_SELF
-                                            : HOLDER_OTHER;
+    *ret = *notes == '\0'                     ? HOLDER_NONE
+           : is_own_check(claim, name, notes) ? HOLDER_SELF
+                                              : HOLDER_OTHER;
     json_decref(checks);
     return checks != NULL;
 }
 
 /* The check may be this machine's from before a reboot, so only one that outlasts its TTL shows another live machine. */
-static bool holder_wait(struct site *site, const char *name, enum holder *holder)
+static bool holder_wait(const struct claim *claim, const char *name, enum holder *holder)
 {
     const uint64_t end_ms = rk_monotonic_ms() + HOLDER_WAIT_MS;
 
     while (*holder == HOLDER_OTHER && rk_monotonic_ms() < end_ms) {
-        if (!site_wait(site, "up to %d s, to see whether another live machine has the name %s",
+        if (!site_wait(claim->site,
+                       "up to %d s, to see whether another live machine has the name %s",
                        HOLDER_WAIT_MS / 1000, name) ||
-            !holder_read(site, name, holder)) {
+            !holder_read(claim, name, holder)) {
             return false;
         }
     }
@@ -154,10 +164,10 @@ static bool name_settle(struct claim *claim, const char *wanted,
 
     (void)site_setting(site, "proxy.env", "RAFTKV_PROXY_NODE", old, sizeof(old));
     (void)snprintf(name, sizeof(old), "%s", wanted != NULL ? wanted : old);
-    if (proxy_name_is_valid(old) && !holder_read(site, old, &holder)) {
+    if (proxy_name_is_valid(old) && !holder_read(claim, old, &holder)) {
         return false;
     }
-    if (strcmp(old, name) == 0 && !holder_wait(site, old, &holder)) {
+    if (strcmp(old, name) == 0 && !holder_wait(claim, old, &holder)) {
         return false;
     }
     if (strcmp(old, name) == 0 && holder == HOLDER_OTHER) {
@@ -186,11 +196,11 @@ static bool name_settle(struct claim *claim, const char *wanted,
 }
 
 bool machine_name_claim(struct site *site, const struct invitation *invitation, const char *wanted,
-                        char name[RK_NODE_NAME_SIZE_MAX + 1])
+                        uint16_t proxy_port, char name[RK_NODE_NAME_SIZE_MAX + 1])
 {
     const struct credentials before = site->cli->credentials;
     const struct path ca = site_path(site, "ca.pem");
-    struct claim claim = {.site = site};
+    struct claim claim = {.site = site, .proxy_port = proxy_port};
     const bool is_done = requests_connect(site->cli, invitation->fields[INVITATION_ADDRESSES],
                                           ca.text, invitation->fields[INVITATION_TOKEN]) &&
                          name_settle(&claim, wanted, name);

@@ -66,21 +66,36 @@ note "a copy of a live machine, and a machine that has just rebooted, join again
 for machine in m3:original m4:rebooted; do
     pipe "${machine%:*}" "${machine#*:}" '' >/dev/null || fail "cannot join $machine"
     wait_for 20 "the proxy's check" has_check "${machine#*:}"
-    kill -KILL "$(cat "${machine%:*}/proxy.pid")"
-    check_put "${machine#*:}"
 done
+mapfile -d '' proxy_command <"/proc/$(cat m3/proxy.pid)/cmdline"
+kill -KILL "$(cat m3/proxy.pid)" "$(cat m4/proxy.pid)"
+check_put original
+check_put rebooted
 check_keep original &
 keeper=$!
 CHILDREN+=("$keeper")
 copy m3 m5
+wait_for 20 "the proxy to exit" port_is_free $((PORT + 3))
+setsid -f sh -c 'echo $$ >m3/proxy.pid && exec "$@"' sh "${proxy_command[@]}" >m3/proxy.log 2>&1
+wait_for 20 "the copy's proxy to yield" grep -q 'has the name' m3/proxy.log
 pipe m3 copy '' >m3.said 2>&1 &
 copy_join=$!
 pipe m4 other '' >m4.said 2>&1 &
 reboot_join=$!
 pipe m5 chosen '' --node chosen >m5.said 2>&1 || fail "cannot name a copy: $(cat m5.said)"
 
-note "a machine becomes a member"
+note "a system container, whose commands see another boot ID than its sandboxed proxy, joins again"
 pipe m2 n2 '' >/dev/null || fail "cannot join"
+wait_for 20 "the proxy's check" has_check n2
+cat /proc/sys/kernel/random/uuid >boot_id
+for flag in '' --node=n2; do
+    raftkv cluster invite --dir m1 --service=web |
+        unshare -rm sh -c 'mount --bind boot_id /proc/sys/kernel/random/boot_id && exec "$@"' sh \
+            raftkv cluster join --dir m2 ${flag:+"$flag"} >m2.said 2>&1 || fail "the container cannot join again: $(cat m2.said)"
+    grep -qx RAFTKV_PROXY_NODE=n2 m2/proxy.env || fail "the container has lost its name: $(cat m2.said)"
+done
+
+note "a machine becomes a member"
 via 2 200 PUT session/create
 tied=$(id)
 via 2 200 PUT "kv/locks/web/a?acquire=$tied"
