@@ -38,6 +38,17 @@ canary_reaches_pause() { # NAME
     jq -e '.Rollout.Reason == "pause"' <<<"$BODY" >/dev/null
 }
 
+# The caller retries, because a member may replace the standby's output before the second registration.
+roles_share_a_port() { # NAME PORT
+    local node="\"Node\": \"$1\", \"Address\": \"192.0.2.1\"" service="\"Service\": \"$1\", \"Port\": $2"
+    send catalog/deregister "{$node}"
+    send catalog/register "{$node, \"Service\": {$service, \"ID\": \"standby\"}, \"Check\": {\"Name\": \"role\",
+        \"ServiceID\": \"standby\", \"Output\": \"HTTP GET /: 503\", \"Definition\": {\"HTTP\": \"http://192.0.2.1/\"}}}"
+    send catalog/register "{$node, \"Service\": {$service, \"ID\": \"other\", \"Tags\": [\"replica\"]}}"
+    as "$TOKEN" 200 GET 1 "catalog/service/$1"
+    jq -e 'length == 2' <<<"$BODY" >/dev/null
+}
+
 # Stores the kinds of data that the release has. No timer ends while a test has the directory open.
 populate() { # NAME
     printf '\0\377\n' >"$WORK/binary"
@@ -98,6 +109,10 @@ populate() { # NAME
     cli app set "$1-flat" --layer "$1-flat/data:properties"
     as "$TOKEN" 200 GET 1 "app/$1-flat"
     PATHS+=("health/checks/$1-ports" "schema/$1-flat/" "app/$1-flat" "apps/definition/$1-flat")
+
+    [ "$OLD_LEVEL" -ge 13 ] || return 0
+    wait_for 20 "a standby beside another role" roles_share_a_port "$1-roles" $((SERVICE_PORT++))
+    PATHS+=("catalog/service/$1-roles")
 }
 
 has_snapshot() {
