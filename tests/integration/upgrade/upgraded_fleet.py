@@ -14,6 +14,7 @@ OLD_RELEASE, OLD_LEVEL = Path(os.environ["OLD_RELEASE"]), int(os.environ["OLD_LE
 HERE = Path(__file__).resolve().parent
 COPIES = 4
 EVIDENCE_LEVEL = 11
+STARTING_LEVEL = min(OLD_LEVEL, 12)  # only a registration beside a standby raises the level further
 KVLOAD = BUILD / "tests/integration/kvload"
 ACKS = Path("acks")  # the outcome of each write of the load
 
@@ -115,7 +116,7 @@ def test_new_leader_drives_rollouts_with_old_followers(fleet):
         make_leader(fleet, first)
     fail_while_baking(fleet, "503-later")
     roll_out(fleet)
-    same(feature_level(fleet), OLD_LEVEL, "the feature level")
+    same(feature_level(fleet), STARTING_LEVEL, "the feature level")
 
 
 def test_refused_hotfix_names_an_old_member(fleet):
