@@ -52,6 +52,7 @@ NODE_CHECK = "changes the health of each instance on the node"
 SUMMARY = "groups the conditions of all apps"
 SEARCH = "searches the document of each app"
 DOCUMENT = "merges or checks the whole document, which has a setting for each key of the folder"
+HOST_NAMES = "compares the name with that of each catalog node, ignoring case; a machine asks only when it joins"
 UNREPORTED = "finds the instances of the shared service that report to no app"
 
 
@@ -209,6 +210,7 @@ def acl() -> Iterator[Case]:
     yield Case("POST acl/oidc/auth-url", proof | {"RedirectURI": REDIRECT})
     yield Case("POST acl/oidc/callback", proof | {"State": "$State", "Code": "$Code"},
                [step("POST acl/oidc/auth-url", proof | {"RedirectURI": REDIRECT}), authorize])
+    yield Case("PUT acl/machine", {"Node": "machine-$n"}, work=HOST_NAMES)
     yield Case("PUT acl/config", {"ReadableSecrets": False})
     for method in "GET", "PUT", "POST", "DELETE":
         yield Case(f"{method} acl/replication", status=400)
