@@ -53,6 +53,7 @@ SUMMARY = "groups the conditions of all apps"
 SEARCH = "searches the document of each app"
 DOCUMENT = "merges or checks the whole document, which has a setting for each key of the folder"
 HOST_NAMES = "compares the name with that of each catalog node, ignoring case; a machine asks only when it joins"
+KEPT_MAINTENANCE = "checks for each service whether all of its instances are in maintenance"
 UNREPORTED = "finds the instances of the shared service that report to no app"
 
 
@@ -275,10 +276,11 @@ def back_up(server: Server) -> None:
 def cluster() -> Iterator[Case]:
     yield from gets("/", "/ui/", "/openapi.yaml", "/healthz", "/readyz", "/metrics", "agent/metrics",
                     "agent/self", "agent/members", "agent/version", "status/leader", "status/peers",
-                    "status/node", "status/findings", "status/stages", "status/clients", "status/settings",
+                    "status/node", "status/stages", "status/clients", "status/settings",
                     "status/log", "cluster/members", "operator/raft/configuration", "snapshot",
                     "operator/autopilot/configuration", "operator/autopilot/health",
                     "operator/autopilot/state")
+    yield Case("GET status/findings", work=KEPT_MAINTENANCE)
     yield Case("GET agent/monitor", until=b"")
     yield Case("PUT agent/join/$peer")
     yield Case("PUT agent/leave", status=400)
