@@ -33,12 +33,10 @@ static uint16_t proxy_port(void)
 
 enum verdict { VERDICT_NO_PROXY, VERDICT_PENDING, VERDICT_TAKEN, VERDICT_FREE };
 
-static enum verdict verdict_read(CURL *easy, const char *name)
+static enum verdict verdict_read(CURL *easy, long status, const char *name)
 {
     struct curl_header *header = NULL;
-    long status = 0;
 
-    curl_easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &status);
     if (curl_easy_header(easy, PROXY_TAKEN_HEADER, 0, CURLH_HEADER, -1, &header) == CURLHE_OK) {
         return strcmp(header->value, name) == 0 ? VERDICT_TAKEN : VERDICT_FREE;
     }
@@ -52,32 +50,42 @@ static enum verdict verdict_read(CURL *easy, const char *name)
 }
 
 /* The request has no token, because any user can listen on the port of a stopped proxy. */
-static enum verdict proxy_ask(uint16_t port, const char *name, uint32_t timeout_ms)
+static enum verdict proxy_ask(uint16_t port, const char *name, uint32_t timeout_ms,
+                              struct client_response *response)
 {
     CURL *easy = curl_easy_init();
-    struct client_response response;
     char text[TEXT_SIZE];
 
-    client_response_init(&response);
     (void)snprintf(text, sizeof(text), "http://127.0.0.1:%u/v1/agent/self", (unsigned)port);
     curl_easy_setopt(easy, CURLOPT_URL, text);
     curl_easy_setopt(easy, CURLOPT_PROXY, "");
     curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
     curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, (long)rk_min_u64(timeout_ms, PROXY_ANSWER_MS));
     curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, transfer_body_take);
-    curl_easy_setopt(easy, CURLOPT_WRITEDATA, &response.body);
+    curl_easy_setopt(easy, CURLOPT_WRITEDATA, &response->body);
     const CURLcode code = curl_easy_perform(easy);
-    const enum verdict verdict = code == CURLE_OK                   ? verdict_read(easy, name)
+    curl_easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &response->status);
+    const enum verdict verdict = code == CURLE_OK ? verdict_read(easy, response->status, name)
                                  : code == CURLE_OPERATION_TIMEDOUT ? VERDICT_PENDING
                                                                     : VERDICT_NO_PROXY;
     curl_easy_cleanup(easy);
-    client_response_done(&response);
     return verdict;
 }
 
+/* A proxy with another name or with none does not object either, so the response must have the name. */
 bool own_host_proxy_has_name(uint16_t port, const char *name)
 {
-    return proxy_ask(port, name, PROXY_ANSWER_MS) == VERDICT_FREE;
+    struct client_response response;
+
+    client_response_init(&response);
+    const enum verdict verdict = proxy_ask(port, name, PROXY_ANSWER_MS, &response);
+    json_t *self = reply_parse(&response);
+    const bool has_name =
+        verdict == VERDICT_FREE &&
+        strcmp(reply_text(json_object_get(self, "Config"), "NodeName"), name) == 0;
+    json_decref(self);
+    client_response_done(&response);
+    return has_name;
 }
 
 /* A token that may not read counts as finding nothing. */
@@ -107,7 +115,11 @@ static bool name_check(struct call *call, const char *name, bool *ret_is_taken)
     const char *notes = reply_text(json_object_get(call_json(call), PROXY_CHECK), "Notes");
     *ret_is_taken = false;
     if (call->response.source[0] != '\0' && !boot_is_in(boot_read(), notes)) {
-        const enum verdict verdict = proxy_ask(proxy_port(), name, call->request.timeout_ms);
+        struct client_response response;
+        client_response_init(&response);
+        const enum verdict verdict =
+            proxy_ask(proxy_port(), name, call->request.timeout_ms, &response);
+        client_response_done(&response);
         const bool is_elsewhere = *notes != '\0' && !boot_is_via(call->response.source, notes);
         const bool may_yield =
             verdict == VERDICT_PENDING || given == NULL || *given == '\0' || was_taken;

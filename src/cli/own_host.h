@@ -15,7 +15,7 @@
 /* Stores the name of the machine's proxy, or NULL if it has none or has had to give it up. */
 RK_MUST_USE bool own_host_name(struct call *call, const char **ret);
 
-/* Whether the proxy at this loopback port answers, and neither has given up `name` nor is still deciding. */
+/* Whether the proxy at this loopback port goes by `name`, and has confirmed that it is its own. */
 bool own_host_proxy_has_name(uint16_t port, const char *name);
 
 struct own_host {

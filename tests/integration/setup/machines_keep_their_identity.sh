@@ -58,9 +58,18 @@ check_keep() {
     done
 }
 
+# container_joins_again FOLDER NAME JOIN_FLAG...: a container's commands see another boot ID than its sandboxed proxy.
+container_joins_again() {
+    cat /proc/sys/kernel/random/uuid >boot_id
+    raftkv cluster invite --dir m1 --service=web |
+        unshare -rm sh -c 'mount --bind boot_id /proc/sys/kernel/random/boot_id && exec "$@"' sh \
+            raftkv cluster join --dir "$1" "${@:3}" >"$1.said" 2>&1 || fail "the container cannot join again: $(cat "$1.said")"
+    grep -qx "RAFTKV_PROXY_NODE=$2" "$1/proxy.env" || fail "the container has lost its name: $(cat "$1.said")"
+}
+
 must cluster init "n1=$NET.1" --dir m1 >/dev/null
 root=$(cat m1/private/management.token)
-ports_choose 10
+ports_choose 11
 
 note "a copy of a live machine, and a machine that has just rebooted, join again"
 for machine in m3:original m4:rebooted; do
@@ -84,16 +93,17 @@ pipe m4 other '' >m4.said 2>&1 &
 reboot_join=$!
 pipe m5 chosen '' --node chosen >m5.said 2>&1 || fail "cannot name a copy: $(cat m5.said)"
 
-note "a system container, whose commands see another boot ID than its sandboxed proxy, joins again"
+note "a system container joins again"
 pipe m2 n2 '' >/dev/null || fail "cannot join"
 wait_for 20 "the proxy's check" has_check n2
-cat /proc/sys/kernel/random/uuid >boot_id
-for flag in '' --node=n2; do
-    raftkv cluster invite --dir m1 --service=web |
-        unshare -rm sh -c 'mount --bind boot_id /proc/sys/kernel/random/boot_id && exec "$@"' sh \
-            raftkv cluster join --dir m2 ${flag:+"$flag"} >m2.said 2>&1 || fail "the container cannot join again: $(cat m2.said)"
-    grep -qx RAFTKV_PROXY_NODE=n2 m2/proxy.env || fail "the container has lost its name: $(cat m2.said)"
-done
+container_joins_again m2 n2 --port $((PORT + 10))
+container_joins_again m2 n2 --port $((PORT + 2)) --node n2
+
+note "a copy whose proxy still runs under another name joins again"
+pipe m10 earlier '' >/dev/null || fail "cannot join"
+sed -i s/=earlier/=original/ m10/proxy.env
+pipe m10 edited '' >m10.said 2>&1 &
+edited_join=$!
 
 note "a machine becomes a member"
 via 2 200 PUT session/create
@@ -189,12 +199,13 @@ done | tail -n +2 | no_proxy='*' curl -sZ --parallel-max 16 -K - >/dev/null 2>&1
 on m1 doctor >doctor.said
 grep -q 'policies are running short' doctor.said || fail "no warning: $(cat doctor.said)"
 
-note "only the copy has got a new name"
+note "only the copies have got new names"
 wait "$copy_join" || fail "the copy cannot join: $(cat m3.said)"
 wait "$reboot_join" || fail "the rebooted machine cannot join: $(cat m4.said)"
+wait "$edited_join" || fail "the edited copy cannot join: $(cat m10.said)"
 kill "$keeper"
-for machine in m3:copy m4:rebooted m5:chosen; do
+for machine in m3:copy m4:rebooted m5:chosen m10:edited; do
     grep -qx "RAFTKV_PROXY_NODE=${machine#*:}" "${machine%:*}/proxy.env" || fail "$machine: $(cat "${machine%:*}.said")"
 done
-! grep deregister m3.said m5.said || fail "a copy is told to remove the original's instances"
+! grep deregister m3.said m5.said m10.said || fail "a copy is told to remove the original's instances"
 machines_finish
