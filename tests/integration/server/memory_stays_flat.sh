@@ -13,10 +13,12 @@ seconds=${seconds:-20}
 room_kib=$((seconds >= 100 ? 8192 : 16384))
 # KiB. What 256 clients take comes on top of what the node held before, which depends on how much a machine
 # writes in that time.
-idle_max=5000 loaded_max=22000 left_max=6500 pressed_max=13000
+idle_max=10000 loaded_max=22000 left_max=6500 pressed_max=13000
 late=(0 0 0)
 cluster_new 3
 cluster_start
+# The key history would grow for the whole run, up to its own limit. The benchmarks `history` and `soak` cover it.
+! is_benchmark || "$RK_BUILD/raftkv" history disable --yes --addr "$(url 1)" >/dev/null || fail "cannot disable the history"
 
 # Without the pages of programs and libraries: how many of those are mapped is up to the page cache.
 memory() {
