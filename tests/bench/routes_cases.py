@@ -52,7 +52,7 @@ NODE_CHECK = "changes the health of each instance on the node"
 SUMMARY = "groups the conditions of all apps"
 SEARCH = "searches the document of each app"
 DOCUMENT = "merges or checks the whole document, which has a setting for each key of the folder"
-HOST_NAMES = "compares the name with that of each catalog node, ignoring case; a machine asks only when it joins"
+HOST_NAMES = "compares the name with that of each catalog node, ignoring case, when a machine joins"
 KEPT_MAINTENANCE = "checks for each service whether all of its instances are in maintenance"
 UNREPORTED = "finds the instances of the shared service that report to no app"
 
