@@ -10,8 +10,6 @@
 
 #include "acl/store.h"
 
-enum { ACL_READ_ONLY_LEVEL = 10 };
-
 extern const struct acl_item acl_read_only_policy;
 
 static inline bool acl_is_read_only_policy(enum acl_table table, const struct rk_uuid *id)

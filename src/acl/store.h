@@ -25,7 +25,6 @@
 
 enum {
     ACL_ROW = 'a',
-    ACL_EXTENDED_LEVEL = 6, /* the feature level of objects that are not basic */
     ACL_DIGEST_SIZE = 32,
     ACL_NAME_SIZE_MAX = 128,
     ACL_ROLE_NAME_SIZE_MAX = 256,

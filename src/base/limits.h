@@ -5,6 +5,8 @@
 #ifndef RK_BASE_LIMITS_H
 #define RK_BASE_LIMITS_H
 
+#include "base/feature_levels.h"
+
 enum {
     RK_KEY_SIZE_MAX = 4096,         /* percent-encoding can triple this */
     RK_VALUE_SIZE_MAX = 512 * 1024, /* Consul clients write chunks of exactly this size */
@@ -26,9 +28,6 @@ enum {
     RK_NODE_NAME_SIZE_MAX = 64, /* node-id, without the terminating NUL */
     RK_ADDRESS_SIZE_MAX = 261,  /* host:port; a DNS name is at most 253 bytes */
     RK_PROTOCOL_VERSION = 1,    /* version of the peer messages */
-    RK_FEATURE_LEVEL_FIRST = 1, /* initial level; see statemachine/feature.h */
-    RK_FEATURE_LEVEL_NEW = 12,  /* the level of a new cluster */
-    RK_FEATURE_LEVEL_MAX = 13,  /* highest level that this version supports */
 };
 
 /* Every accepted write must fit in an append, or it would block replication. */

@@ -9,7 +9,7 @@
 #include "base/le.h"
 #include "registry/record.h"
 
-enum { REGISTRY_PORTS_LEVEL = 10, REGISTRY_PORT_HEAD_SIZE = 3 };
+enum { REGISTRY_PORT_HEAD_SIZE = 3 };
 
 struct registry_port {
     struct rk_bytes name;

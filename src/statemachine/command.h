@@ -355,7 +355,7 @@ struct sm_command_schema {
 };
 
 /* Wraps a command that runs on behalf of an ACL token. Rejection: SM_DENIED, with the reason in the body. */
-enum { SM_GUARDED_FIXED_SIZE = 20, SM_GUARDED_OPTION_STRICT = 2, SM_GUARDED_STRICT_LEVEL = 5 };
+enum { SM_GUARDED_FIXED_SIZE = 20, SM_GUARDED_OPTION_STRICT = 2 };
 struct sm_command_guarded {
     struct rk_uuid accessor;
     bool allows_by_default;
@@ -366,9 +366,6 @@ struct sm_command_guarded {
 /* -- key history (versions/versions.h) -- */
 
 enum {
-    SM_VERSIONS_LEVEL = 7, /* the feature level of these commands */
-    /* From this level on, eviction protects quiet keys from many busy ones. */
-    SM_EVICTION_LEVEL = 8,
     SM_AUTHOR_ADDRESS_SIZE_MAX = 64,
     SM_AUTHOR_DESCRIPTION_SIZE_MAX = 256,
     SM_AUTHOR_MESSAGE_SIZE_MAX = 1024,
@@ -474,7 +471,6 @@ static inline bool sm_forget_is_possible(const struct sm_root *root)
  *
  * SM_COMMAND_KV_REVERT_BATCH has `changes` instead of `to`, `after` and `limit`, and does not read the history. It skips
  * the keys that were written after `guard`, and is rejected with SM_STALE_INDEX only after a restore. */
-enum { SM_REVERT_LEVEL = 9 }; /* adds batches, erasure marks and revert.h's strict rules */
 struct sm_command_revert {
     struct rk_bytes key; /* as for a forget */
     bool is_prefix;

@@ -5,10 +5,7 @@
  * and never decreases (SM_COMMAND_FEATURE_LEVEL). It is raised only once all members support it, and
  * nothing that needs a higher level is written before that. This makes rolling upgrades safe.
  *
- *    1  up to command 10, configuration 2, snapshot record 8
- *    2  the level itself (command 16, record 11), records 9, 10 and 12
- *
- * Later commands declare their level in their struct sm_command_kind.
+ * base/feature_levels.h lists the levels. Commands declare theirs in their struct sm_command_kind.
  *
  * Thread: any; no state. */
 #ifndef RK_STATEMACHINE_FEATURE_H

@@ -9,8 +9,6 @@
 
 #include "statemachine/query.h"
 
-enum { SM_ONCE_CLIENT_LEVEL = 12 };
-
 /* A client is one of these bytes, followed by an IPv6 address or the accessor ID of an ACL token. */
 enum { SM_ONCE_CLIENT_ADDRESS = 1, SM_ONCE_CLIENT_TOKEN = 2 };
 enum { SM_ONCE_CLIENT_SIZE = 17 };

@@ -6,8 +6,6 @@
 _Static_assert((int)SESSION_HOST_SIZE_MAX == (int)REGISTRY_NAME_SIZE_MAX,
                "any host may have a session");
 
-enum { POSTPONING_LEVEL = 9 }; /* the sessions of a failed check may end in later entries */
-
 /* A key of sm->ties is one of: a check's or node's row key, 0, session ID; `lost`, session ID;
  * `lost_node`, node name. The last two exist only while an entry is applied. */
 static const uint8_t lost = 0;

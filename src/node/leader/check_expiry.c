@@ -12,7 +12,6 @@ enum {
      * few, and leaves at most a ninth of the term's duration unlogged. */
     CLOCK_ENTRY_MS_MIN = 20,
     CLOCK_ENTRY_DIVISOR = 8,
-    REMOVAL_CLOCK_LEVEL = 9,
 };
 
 void check_expiry_open(struct check_expiry *expiry, struct proposals *proposals,

@@ -110,13 +110,14 @@ void restore_begin(struct node_restore *restore, struct client_request *request)
 /* The type determines the feature level that all members must support before the records reach the log. */
 static enum sm_command_type begin_type(const struct backup_summary *summary, bool keeps_tokens)
 {
-    if (summary->feature_level >= 9) {
+    if (summary->feature_level >= SM_RESTORE_CARRIES_LEVEL) {
         return keeps_tokens ? SM_COMMAND_RESTORE_BEGIN_N_KEEP : SM_COMMAND_RESTORE_BEGIN_N;
     }
-    if (summary->feature_level >= 7) { /* level 8 stores the same records as level 7 */
+    if (summary->feature_level >=
+        SM_VERSIONS_LEVEL) { /* level 8 stores the same records as level 7 */
         return keeps_tokens ? SM_COMMAND_RESTORE_BEGIN_7_KEEP : SM_COMMAND_RESTORE_BEGIN_7;
     }
-    if (summary->feature_level >= 6) {
+    if (summary->feature_level >= ACL_EXTENDED_LEVEL) {
         return keeps_tokens ? SM_COMMAND_RESTORE_BEGIN_6_KEEP : SM_COMMAND_RESTORE_BEGIN_6;
     }
     if (keeps_tokens) {

@@ -15,9 +15,6 @@
 #include "statemachine/command.h"
 
 enum {
-    SM_APPS_LEVEL = 9,
-    SM_GUARANTEES_LEVEL = 10, /* slots and held settings outlive a rollout */
-    SM_EVIDENCE_LEVEL = 11,   /* rollouts need evidence of success, step back, and can be frozen */
     SM_APPS_MAX = 10000,
     SM_APP_NAME_SIZE_MAX = 128,
     SM_APP_LAYERS_MAX = 32,
@@ -31,9 +28,6 @@ enum {
     SM_APP_HOLD_SIZE_MAX = 96 << 10, /* fits in one command with the largest version */
     SM_APP_GATE_SIZE_MAX = 8 << 10,  /* and so does this, in addition */
     SM_APP_LAYER_FORMAT_MAX = 4,
-    SM_APP_LAYER_FORMAT_LEVEL = 12,
-    /* A rollout can pause for lack of evidence, and reports record when their instances were unwell. */
-    SM_INCONCLUSIVE_LEVEL = 12,
     SM_APP_VERSIONS_MAX = 20,
     SM_APP_DETAIL_SIZE_MAX = 1024, /* free text of a fault or a report */
     SM_APP_KEPT_MAX = 256,         /* versions that the result of a forget names */

@@ -10,7 +10,7 @@
 #include "statemachine/growth.h"
 #include "statemachine/sm_internal.h"
 
-enum { FIXED_SIZE = 8, FEATURE_LEVEL = 4 };
+enum { FIXED_SIZE = 8 };
 
 static void encode(const struct sm_command *command, struct rk_buf *buf)
 {
@@ -50,7 +50,7 @@ static enum rk_status decode(struct rk_bytes bytes, struct sm_command *ret)
 
 static uint32_t content_level(struct rk_bytes bytes)
 {
-    return sm_sequence_level(bytes, FEATURE_LEVEL);
+    return sm_sequence_level(bytes, SM_CHECK_SET_LEVEL);
 }
 
 static void status_set(struct sm *sm, raft_index index, const struct sm_command_check *update,
@@ -109,7 +109,7 @@ static void audit(const struct sm_command *command, struct rk_buf *texts)
 
 const struct sm_command_kind sm_kind_check_set = {
     .name = "check-set",
-    .feature_level = FEATURE_LEVEL,
+    .feature_level = SM_CHECK_SET_LEVEL,
     .options = SM_OPTION_HAS_SEQUENCE,
     .may_be_once = true,
     .cause = SM_CAUSE_CHECK,

@@ -10,7 +10,7 @@
 #include "statemachine/schemas.h"
 #include "statemachine/sm_internal.h"
 
-enum { FIXED_SIZE = 16, OPTION_FORMAT = 14, FORMATS_LEVEL = 12 };
+enum { FIXED_SIZE = 16, OPTION_FORMAT = 14 };
 
 static uint8_t format_of(struct rk_bytes bytes)
 {

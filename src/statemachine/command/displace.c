@@ -12,7 +12,6 @@
 enum {
     FOUND_SIZE_MAX = REGISTRY_ENDPOINT_SEARCH_MAX * 2 * (4 + REGISTRY_NAME_SIZE_MAX),
     DENIAL_SIZE_MAX = 4096,
-    IGNORES_DECLINED_LEVEL = 9,
 };
 
 bool sm_displace_is_new(const struct sm *sm, const struct registry_registration *it)
@@ -183,7 +182,7 @@ static uint32_t sparing_level(const struct registry_root *root,
                               struct rk_bytes id)
 {
     if (has_unexpired_ttl(root, node, id)) {
-        return SM_GUARANTEES_LEVEL;
+        return SM_SPARES_TTL_LEVEL;
     }
     return is_other_role(root, it, node, id) ? SM_ROLES_LEVEL : 0;
 }

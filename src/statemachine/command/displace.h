@@ -10,8 +10,6 @@
 #include "registry/registry.h"
 #include "statemachine/sm.h"
 
-enum { SM_ROLES_LEVEL = 13 }; /* a standby is not displaced by another role of its server */
-
 /* Call before a registration is applied. Returns true if its instance is new, or changes its name, address or port. */
 bool sm_displace_is_new(const struct sm *sm, const struct registry_registration *it);
 /* Call afterwards. Deregisters the failed instances at the address and port of `new_id` that sm->caller is allowed to

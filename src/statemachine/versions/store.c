@@ -10,8 +10,6 @@
 
 /* The first records of an entry hold their own copy of the author, which spares small writes a second row. */
 enum { INLINE_AUTHORS_MAX = 16 };
-/* From this level on, the history of an excluded prefix is cut out as by `kv forget`, and not record by record. */
-enum { PURGE_EXCLUDED_LEVEL = 9 };
 
 static const struct rk_bytes nothing = {.data = NULL, .size = 0};
 

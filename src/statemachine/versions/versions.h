@@ -52,9 +52,6 @@ uint64_t sm_versions_sweep_due_ms(const struct sm_versions_root *versions);
 
 /* -- points in time -- */
 
-/* From this feature level on, the history's clock follows the leader's in both directions. */
-enum { SM_TIMELINE_LEVEL = 9 };
-
 /* Returns the Unix time that a write without an annotation, such as an expiry, gets at cluster time `time_ms`. */
 uint64_t sm_versions_wall_ms(const struct sm_versions_state *state, uint64_t time_ms);
 
