@@ -24,97 +24,101 @@
 #include <stdint.h>
 
 #include "base/buf.h"
+#include "base/net/blocking_wait.h"
 
 enum { KV_LIST_LIMIT_MAX = 10000 }; /* the largest ?limit */
 
 /* The most common flags come first, because the table is searched in order. */
-#define API_PARAMETERS(ROW)                                         \
-    ROW(raw, "raw", FLAG)                                           \
-    ROW(stale, "stale", FLAG)                                       \
-    ROW(recurse, "recurse", FLAG)                                   \
-    ROW(keys, "keys", FLAG)                                         \
-    ROW(pretty, "pretty", FLAG)                                     \
-    ROW(cached, "cached", FLAG)                                     \
-    ROW(leader, "leader", FLAG)                                     \
-    ROW(exact, "exact", FLAG)                                       \
-    ROW(wan, "wan", FLAG)                                           \
-    ROW(max_stale_ns, "max_stale", DURATION(0, INT64_MAX))          \
-    ROW(consistent, "consistent", FLAG)                             \
-    ROW(wait_ns, "wait", DURATION(INT64_MIN, INT64_MAX))            \
-    ROW(index, "index", INDEX)                                      \
-    ROW(dc, "dc", ONLY(NULL))                                       \
-    ROW(ns, "ns", ONLY("default"))                                  \
-    ROW(partition, "partition", ONLY("default"))                    \
-    ROW(peer, "peer", ONLY("default"))                              \
-    ROW(peer_name, "peer", TEXT)                                    \
-    ROW(sameness_group, "sameness-group", ONLY("default"))          \
-    ROW(acquire, "acquire", TEXT)                                   \
-    ROW(release, "release", TEXT)                                   \
-    ROW(flags, "flags", UNSIGNED(0, UINT64_MAX))                    \
-    ROW(cas, "cas", UNSIGNED(0, UINT64_MAX))                        \
-    ROW(members_cas, "cas", UNSIGNED(0, UINT64_MAX))                \
-    ROW(revert_cas, "cas", UNSIGNED(0, UINT64_MAX))                 \
-    ROW(ttl_ns, "ttl", DURATION(1, SM_KEY_TTL_MS_MAX * 1000000))    \
-    ROW(rename, "rename", KEY)                                      \
-    ROW(limit, "limit", UNSIGNED(1, KV_LIST_LIMIT_MAX))             \
-    ROW(start_after, "start-after", TEXT)                           \
-    ROW(cursor, "cursor", TEXT)                                     \
-    ROW(object, "object", FLAG)                                     \
-    ROW(separator, "separator", TEXT)                               \
-    ROW(seperator, "seperator", TEXT)                               \
-    ROW(since, "since", TEXT)                                       \
-    ROW(document, "document", UNSIGNED(1, UINT32_MAX))              \
-    ROW(pointer, "pointer", TEXT)                                   \
-    ROW(history, "history", FLAG)                                   \
-    ROW(at, "at", TEXT)                                             \
-    ROW(to, "to", TEXT)                                             \
-    ROW(restores, "restores", FLAG)                                 \
-    ROW(warnings, "warnings", FLAG)                                 \
-    ROW(skip_erased, "skip-erased", FLAG)                           \
-    ROW(passing, "passing", SWITCH)                                 \
-    ROW(filter, "filter", TEXT)                                     \
-    ROW(node_meta, "node-meta", TEXT)                               \
-    ROW(tag, "tag", TEXT)                                           \
-    ROW(name, "name", TEXT)                                         \
-    ROW(service, "service", TEXT)                                   \
-    ROW(hash, "hash", TEXT)                                         \
-    ROW(connect, "connect", SWITCH)                                 \
-    ROW(query_limit, "limit", INDEX)                                \
-    ROW(near, "near", TEXT)                                         \
-    ROW(id, "id", TEXT)                                             \
-    ROW(address, "address", TEXT)                                   \
-    ROW(host, "node", TEXT)                                         \
-    ROW(enable, "enable", TEXT)                                     \
-    ROW(reason, "reason", TEXT)                                     \
-    ROW(for_ns, "for", DURATION(1, SM_KEY_TTL_MS_MAX * 1000000))    \
-    ROW(note, "note", TEXT)                                         \
-    ROW(check_notes, "check-notes", TEXT)                           \
-    ROW(loglevel, "loglevel", TEXT)                                 \
-    ROW(logjson, "logjson", FLAG)                                   \
-    ROW(env_separator, "env-separator", TEXT)                       \
-    ROW(variables, "variables", FLAG)                               \
-    ROW(format, "format", TEXT)                                     \
-    ROW(replace_existing_checks, "replace-existing-checks", SWITCH) \
-    ROW(policy, "policy", TEXT)                                     \
-    ROW(role, "role", TEXT)                                         \
-    ROW(service_name, "servicename", TEXT)                          \
-    ROW(expanded, "expanded", SWITCH)                               \
-    ROW(auth_method, "authmethod", TEXT)                            \
-    ROW(insecure_peers, "insecure-peers", SWITCH)                   \
-    ROW(keep, "keep", SWITCH)                                       \
-    ROW(keep_id, "keep-id", SWITCH)                                 \
-    ROW(keep_tokens, "keep-tokens", SWITCH)                         \
-    ROW(dry_run, "dry-run", SWITCH)                                 \
-    ROW(version, "version", TEXT)                                   \
-    ROW(instance, "instance", TEXT)                                 \
-    ROW(explain, "explain", FLAG)                                   \
-    ROW(partial, "partial", FLAG)                                   \
-    ROW(used_key, "key", TEXT)                                      \
-    ROW(all, "all", SWITCH)                                         \
-    ROW(now, "now", SWITCH)                                         \
-    ROW(secrets, "secrets", TEXT)                                   \
-    ROW(expect, "expect", TEXT)                                     \
-    ROW(app_cas, "cas", UNSIGNED(0, UINT64_MAX))                    \
+#define API_PARAMETERS(ROW)                                                      \
+    ROW(raw, "raw", FLAG)                                                        \
+    ROW(stale, "stale", FLAG)                                                    \
+    ROW(recurse, "recurse", FLAG)                                                \
+    ROW(keys, "keys", FLAG)                                                      \
+    ROW(pretty, "pretty", FLAG)                                                  \
+    ROW(cached, "cached", FLAG)                                                  \
+    ROW(leader, "leader", FLAG)                                                  \
+    ROW(exact, "exact", FLAG)                                                    \
+    ROW(wan, "wan", FLAG)                                                        \
+    ROW(max_stale_ns, "max_stale", DURATION(0, INT64_MAX))                       \
+    ROW(consistent, "consistent", FLAG)                                          \
+    ROW(wait_ns, "wait", DURATION(INT64_MIN, INT64_MAX))                         \
+    ROW(index, "index", INDEX)                                                   \
+    ROW(dc, "dc", ONLY(NULL))                                                    \
+    ROW(ns, "ns", ONLY("default"))                                               \
+    ROW(partition, "partition", ONLY("default"))                                 \
+    ROW(peer, "peer", ONLY("default"))                                           \
+    ROW(peer_name, "peer", TEXT)                                                 \
+    ROW(sameness_group, "sameness-group", ONLY("default"))                       \
+    ROW(acquire, "acquire", TEXT)                                                \
+    ROW(release, "release", TEXT)                                                \
+    ROW(queue_ns, "queue", DURATION(1, BLOCKING_QUEUE_MAX_MS *INT64_C(1000000))) \
+    ROW(unheld, "unheld", FLAG)                                                  \
+    ROW(prefix, "prefix", TEXT)                                                  \
+    ROW(flags, "flags", UNSIGNED(0, UINT64_MAX))                                 \
+    ROW(cas, "cas", UNSIGNED(0, UINT64_MAX))                                     \
+    ROW(members_cas, "cas", UNSIGNED(0, UINT64_MAX))                             \
+    ROW(revert_cas, "cas", UNSIGNED(0, UINT64_MAX))                              \
+    ROW(ttl_ns, "ttl", DURATION(1, SM_KEY_TTL_MS_MAX * 1000000))                 \
+    ROW(rename, "rename", KEY)                                                   \
+    ROW(limit, "limit", UNSIGNED(1, KV_LIST_LIMIT_MAX))                          \
+    ROW(start_after, "start-after", TEXT)                                        \
+    ROW(cursor, "cursor", TEXT)                                                  \
+    ROW(object, "object", FLAG)                                                  \
+    ROW(separator, "separator", TEXT)                                            \
+    ROW(seperator, "seperator", TEXT)                                            \
+    ROW(since, "since", TEXT)                                                    \
+    ROW(document, "document", UNSIGNED(1, UINT32_MAX))                           \
+    ROW(pointer, "pointer", TEXT)                                                \
+    ROW(history, "history", FLAG)                                                \
+    ROW(at, "at", TEXT)                                                          \
+    ROW(to, "to", TEXT)                                                          \
+    ROW(restores, "restores", FLAG)                                              \
+    ROW(warnings, "warnings", FLAG)                                              \
+    ROW(skip_erased, "skip-erased", FLAG)                                        \
+    ROW(passing, "passing", SWITCH)                                              \
+    ROW(filter, "filter", TEXT)                                                  \
+    ROW(node_meta, "node-meta", TEXT)                                            \
+    ROW(tag, "tag", TEXT)                                                        \
+    ROW(name, "name", TEXT)                                                      \
+    ROW(service, "service", TEXT)                                                \
+    ROW(hash, "hash", TEXT)                                                      \
+    ROW(connect, "connect", SWITCH)                                              \
+    ROW(query_limit, "limit", INDEX)                                             \
+    ROW(near, "near", TEXT)                                                      \
+    ROW(id, "id", TEXT)                                                          \
+    ROW(address, "address", TEXT)                                                \
+    ROW(host, "node", TEXT)                                                      \
+    ROW(enable, "enable", TEXT)                                                  \
+    ROW(reason, "reason", TEXT)                                                  \
+    ROW(for_ns, "for", DURATION(1, SM_KEY_TTL_MS_MAX * 1000000))                 \
+    ROW(note, "note", TEXT)                                                      \
+    ROW(check_notes, "check-notes", TEXT)                                        \
+    ROW(loglevel, "loglevel", TEXT)                                              \
+    ROW(logjson, "logjson", FLAG)                                                \
+    ROW(env_separator, "env-separator", TEXT)                                    \
+    ROW(variables, "variables", FLAG)                                            \
+    ROW(format, "format", TEXT)                                                  \
+    ROW(replace_existing_checks, "replace-existing-checks", SWITCH)              \
+    ROW(policy, "policy", TEXT)                                                  \
+    ROW(role, "role", TEXT)                                                      \
+    ROW(service_name, "servicename", TEXT)                                       \
+    ROW(expanded, "expanded", SWITCH)                                            \
+    ROW(auth_method, "authmethod", TEXT)                                         \
+    ROW(insecure_peers, "insecure-peers", SWITCH)                                \
+    ROW(keep, "keep", SWITCH)                                                    \
+    ROW(keep_id, "keep-id", SWITCH)                                              \
+    ROW(keep_tokens, "keep-tokens", SWITCH)                                      \
+    ROW(dry_run, "dry-run", SWITCH)                                              \
+    ROW(version, "version", TEXT)                                                \
+    ROW(instance, "instance", TEXT)                                              \
+    ROW(explain, "explain", FLAG)                                                \
+    ROW(partial, "partial", FLAG)                                                \
+    ROW(used_key, "key", TEXT)                                                   \
+    ROW(all, "all", SWITCH)                                                      \
+    ROW(now, "now", SWITCH)                                                      \
+    ROW(secrets, "secrets", TEXT)                                                \
+    ROW(expect, "expect", TEXT)                                                  \
+    ROW(app_cas, "cas", UNSIGNED(0, UINT64_MAX))                                 \
     ROW(token, "token", TEXT)
 
 enum api_parameter {

@@ -4,4 +4,7 @@
 
 enum { BLOCKING_WAIT_DEFAULT_MS = 5 * 60 * 1000, BLOCKING_WAIT_MAX_MS = 10 * 60 * 1000 };
 
+/* The maximum of an acquire's ?queue. */
+enum { BLOCKING_QUEUE_MAX_MS = 60 * 60 * 1000 };
+
 #endif

@@ -12,6 +12,8 @@
 #define PROXY_HEADER             "X-Raftkv-Proxy" /* also keeps a proxy from calling itself in a loop */
 #define PROXY_NODE_HEADER        "X-Raftkv-Node"        /* the name of the caller's machine */
 #define PROXY_MAINTENANCE_HEADER "X-Raftkv-Maintenance" /* registers an instance in maintenance */
+#define PROXY_QUEUE_HEADER \
+    "X-Raftkv-Proxy-Queue" /* the proxy can wait for an acquire with ?queue */
 /* These are only in the proxy's own requests: see api/agent/agent_proxy.h. */
 #define PROXY_COMPARE_HEADER "X-Raftkv-Compare"
 #define PROXY_CLAIM_HEADER   "X-Raftkv-Claim"  /* the address of the predecessor, or "none" */
