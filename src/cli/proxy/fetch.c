@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "base/clock.h"
+#include "base/heap.h"
 #include "base/net/http_status.h"
 #include "cli/input.h"
 #include "cli/lookup.h"
@@ -114,7 +115,9 @@ void proxy_fetcher_run(struct proxy_fetcher *fetcher)
         if (code == CURLE_ABORTED_BY_CALLBACK || fetch->error[0] == '\0') {
             (void)snprintf(fetch->error, sizeof(fetch->error), "the connection broke");
         }
-        fetch->on_done(fetch->context, code);
+        if (fetch->on_done != NULL) {
+            fetch->on_done(fetch->context, code);
+        }
     }
 }
 
@@ -203,6 +206,15 @@ static void method_set(CURL *easy, const struct http_request *http)
     }
 }
 
+static void owner_set(struct proxy_fetch *fetch)
+{
+    curl_easy_setopt(fetch->easy, CURLOPT_ERRORBUFFER, fetch->error);
+    curl_easy_setopt(fetch->easy, CURLOPT_PRIVATE, fetch);
+    curl_easy_setopt(fetch->easy, CURLOPT_PREREQDATA, fetch);
+    curl_easy_setopt(fetch->easy, CURLOPT_HEADERDATA, fetch);
+    curl_easy_setopt(fetch->easy, CURLOPT_WRITEDATA, fetch);
+}
+
 bool proxy_fetch_start(struct proxy_fetcher *fetcher, struct proxy_fetch *fetch, const char *node,
                        struct nodes_addresses *position, const char *target,
                        const struct proxy_request *request)
@@ -237,14 +249,10 @@ bool proxy_fetch_start(struct proxy_fetcher *fetcher, struct proxy_fetch *fetch,
     curl_easy_setopt(easy, CURLOPT_PATH_AS_IS, 1L);
     curl_easy_setopt(easy, CURLOPT_HTTPHEADER, fetch->headers);
     curl_easy_setopt(easy, CURLOPT_RESOLVE, fetch->resolve);
-    curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, fetch->error);
-    curl_easy_setopt(easy, CURLOPT_PRIVATE, fetch);
     curl_easy_setopt(easy, CURLOPT_PREREQFUNCTION, on_send);
-    curl_easy_setopt(easy, CURLOPT_PREREQDATA, fetch);
     curl_easy_setopt(easy, CURLOPT_HEADERFUNCTION, on_header);
-    curl_easy_setopt(easy, CURLOPT_HEADERDATA, fetch);
     curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, on_body);
-    curl_easy_setopt(easy, CURLOPT_WRITEDATA, fetch);
+    owner_set(fetch);
     curl_multi_add_handle(fetcher->multi, easy);
     return true;
 }
@@ -264,6 +272,19 @@ void proxy_fetch_resume(struct proxy_fetch *fetch)
         fetch->is_paused = false;
         curl_easy_pause(fetch->easy, CURLPAUSE_CONT);
     }
+}
+
+struct proxy_fetch *proxy_fetch_detach(struct proxy_fetch *fetch)
+{
+    struct proxy_fetch *detached = rk_heap_alloc(sizeof(*detached));
+
+    *detached = *fetch;
+    detached->on_done = NULL;
+    detached->on_progress = NULL;
+    owner_set(detached);
+    fetch->easy = NULL;
+    fetch->answer = NULL;
+    return detached;
 }
 
 void proxy_fetch_end(struct proxy_fetcher *fetcher, struct proxy_fetch *fetch)

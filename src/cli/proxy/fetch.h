@@ -55,6 +55,9 @@ bool proxy_fetch_start(struct proxy_fetcher *fetcher, struct proxy_fetch *fetch,
 /* Returns whether the connection has carried any data, in either direction, since the last call. */
 bool proxy_fetch_has_progressed(struct proxy_fetch *fetch);
 void proxy_fetch_resume(struct proxy_fetch *fetch);
+/* Moves a running request to a new fetch without callbacks, so that its connection stays open while `fetch` is used again.
+ * The caller ends the new fetch, and frees it with rk_heap_free(). */
+struct proxy_fetch *proxy_fetch_detach(struct proxy_fetch *fetch);
 /* Cancels the fetch if it is running, and releases its answer. */
 void proxy_fetch_end(struct proxy_fetcher *fetcher, struct proxy_fetch *fetch);
 

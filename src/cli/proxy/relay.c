@@ -10,17 +10,14 @@
 #include "cli/proxy/registrations.h"
 #include "cli/proxy/relay_internal.h"
 #include "cli/proxy/silence.h"
+#include "cli/proxy/writes.h"
 
 enum {
-    PATIENCE_MS = 2400,       /* without a usable member; as long as a node waits for a leader */
-    ROUND_PAUSE_MS = 400,     /* after every member has failed the request */
-    SILENCE_MS = 3000,        /* of a member, for a request that cannot move */
-    STREAM_SILENCE_MS = 1000, /* the same for a stream that could resume at a ready member */
-    STALE_ANSWER_MS = 500,    /* for a member without a leader, before the cache answers instead */
-    SETTLED_MS = 1000,        /* a blocking query that has lasted this long was accepted */
+    ROUND_PAUSE_MS = 400,  /* after every member has failed the request */
+    STALE_ANSWER_MS = 500, /* for a member without a leader, before the cache answers instead */
+    SETTLED_MS = 1000,     /* a blocking query that has lasted this long was accepted */
     SAVE_MS = 2000,
     TOKEN_NOTE_MS = 60000,
-    TICK_MS = 50,
     RECONNECT_TICK_MS = 2,
     RECONNECTS_MAX = 8,
     TEXT_SIZE_MAX = 4096,
@@ -38,7 +35,7 @@ static bool has_own_key(const struct relay *relay)
     return relay->request.own_key[0] != '\0';
 }
 
-static bool is_repeatable(const struct relay *relay)
+bool relay_is_repeatable(const struct relay *relay)
 {
     return relay->request.is_repeatable || has_own_key(relay);
 }
@@ -100,6 +97,7 @@ static void finish(struct relay *relay)
         proxy->tick_ms = 0;
     }
     attempt_cancel(relay);
+    proxy_linger_end(relay);
     relay->is_answered = true;
     if (relay->saved_by_ms == 0) {
         client_wake(relay);
@@ -299,7 +297,7 @@ static void attempt_start(struct relay *relay, struct proxy_member *member, uint
 static bool awaits_name(const struct relay *relay, uint64_t now_ms)
 {
     return relay->proxy->name != NULL && now_ms >= relay->proxy->present_until_ms &&
-           now_ms + ROUND_PAUSE_MS < relay->began_ms + PATIENCE_MS &&
+           now_ms + ROUND_PAUSE_MS < relay->began_ms + PROXY_PATIENCE_MS &&
            proxy_request_has_path(&relay->request, "/v1/agent/self");
 }
 
@@ -309,7 +307,9 @@ void relay_advance(struct relay *relay, uint64_t now_ms)
     /* Of a node's errors, only a missing leader and the like are worth waiting for. */
     const bool is_patient =
         is_undecided(relay) ||
-        (now_ms < relay->served_ms + PATIENCE_MS &&
+        (request->is_queued && relay->may_be_applied &&
+         now_ms < relay->served_ms + PROXY_PLACE_MS) ||
+        (now_ms < relay->served_ms + PROXY_PATIENCE_MS &&
          (relay->refusal == NULL || relay->refusal->status == HTTP_STATUS_INTERNAL_SERVER_ERROR));
 
     if (is_undecided(relay) ? now_ms >= relay->deadline_ms + PROXY_DEADLINE_MARGIN_MS
@@ -335,6 +335,29 @@ void relay_advance(struct relay *relay, uint64_t now_ms)
     }
 }
 
+static void queued_advance(struct relay *relay, uint64_t now_ms)
+{
+    const enum proxy_write_step step = proxy_queued_acquire_decide(relay, now_ms);
+
+    relay->is_held = step == PROXY_WRITE_HOLD;
+    if (step == PROXY_WRITE_DROP) {
+        give_up(relay);
+    } else if (relay->is_held && best_health(relay) == PROXY_READY) {
+        relay->served_ms = now_ms;
+    } else {
+        relay_advance(relay, now_ms);
+    }
+}
+
+/* An attempt that the proxy has left can reach the leader late, and take the place over. The newer one then ends early, without
+ * the lock. A member without a queue also responds early, so the proxy asks again at most once for each attempt that it left. */
+static bool is_displaced(const struct relay *relay, const struct proxy_answer *answer)
+{
+    return relay->displaced_count < relay->left_count && answer->status == HTTP_STATUS_OK &&
+           proxy_answer_number(answer, "X-Raftkv-Fence") == 0 &&
+           rk_monotonic_ms() + PROXY_TICK_MS < relay->began_ms + relay->request.wait_ms;
+}
+
 /* Whether another member might answer better. As in transfer.c, a long Retry-After reports an overload, to which further
  * attempts would add. /v1/agent/health reports the state of a check with 429 and 503, but without that header. */
 static bool is_member_failure(const struct relay *relay, const struct proxy_answer *answer)
@@ -347,7 +370,7 @@ static bool is_member_failure(const struct relay *relay, const struct proxy_answ
                                 answer->status > HTTP_STATUS_INTERNAL_SERVER_ERROR)) {
         return true;
     }
-    if (!is_repeatable(relay) && strcmp(outcome, "not-done") != 0) {
+    if (!relay_is_repeatable(relay) && strcmp(outcome, "not-done") != 0) {
         return false;
     }
     return code == ERROR_NO_LEADER || code == ERROR_NODE_UNAVAILABLE ||
@@ -435,6 +458,9 @@ static void on_done(void *context, CURLcode code)
             relay->is_degraded = true;
             relay->failed_members = 0;
         }
+    } else if (is_displaced(relay, answer)) {
+        relay->displaced_count++;
+        relay->failed_members = 0;
     } else if (begins_again(relay, answer)) {
         relay->may_be_applied = false;
         relay->failed_members = 0;
@@ -447,42 +473,13 @@ static void on_done(void *context, CURLcode code)
     }
 }
 
-static bool should_leave(const struct relay *relay, uint64_t now_ms)
-{
-    const struct proxy_request *request = &relay->request;
-    const struct proxy_member *member = relay->member;
-
-    if (member->health == PROXY_READY || relay->fetch.is_paused) {
-        return false;
-    }
-    /* A probe can be late soon after the request was sent. A member that woke up then would apply this copy too. */
-    if (request->is_ttl_update && has_own_key(relay) &&
-        now_ms + PROXY_KEY_LIFE_MS <= relay->deadline_ms + PROXY_KEY_PROMPT_MS + TICK_MS) {
-        return false;
-    }
-    const struct proxy_member *other =
-        proxy_members_choose(&relay->proxy->members, relay->failed_members);
-    const bool has_better =
-        other != NULL && other->health > member->health && other->health >= PROXY_UNREADY;
-    if (has_better && !relay->is_answered && (is_repeatable(relay) || !relay->fetch.is_sent)) {
-        return true;
-    }
-    if (member->health == PROXY_UNREADY) { /* a lookup need not wait for a leader */
-        return request->is_lookup && !request->is_blocking && !relay->is_degraded &&
-               !relay->is_answered;
-    }
-    /* A node that is stopping refuses probes, but still finishes its requests. */
-    return now_ms >= rk_max_u64(member->heard_ms, relay->active_ms) +
-                         (request->is_stream && has_better ? STREAM_SILENCE_MS : SILENCE_MS);
-}
-
 /* A blocking query can outlast many failures, so each gets the full patience and all members. */
 static void failures_forget(struct relay *relay, uint64_t now_ms)
 {
     const bool is_stale = relay->request.allows_stale || relay->is_degraded;
 
     if (relay->member->health >= (is_stale ? PROXY_UNREADY : PROXY_READY) &&
-        now_ms >= relay->active_ms + (is_stale ? SILENCE_MS : SETTLED_MS) &&
+        now_ms >= relay->active_ms + (is_stale ? PROXY_SILENCE_MS : SETTLED_MS) &&
         now_ms < relay->began_ms + relay->request.wait_ms) {
         relay->served_ms = now_ms;
         relay->failed_members = 0;
@@ -492,6 +489,7 @@ static void failures_forget(struct relay *relay, uint64_t now_ms)
 
 static void attempt_end(struct relay *relay)
 {
+    proxy_linger(relay);
     attempt_cancel(relay);
     if (relay->is_answered) {
         finish(relay);
@@ -510,7 +508,7 @@ static void relay_tick(struct relay *relay, uint64_t now_ms)
     if (relay->member != NULL && proxy_silence_watch(relay, now_ms)) {
         attempt_end(relay);
     }
-    if (relay->member != NULL && should_leave(relay, now_ms)) {
+    if (relay->member != NULL && proxy_should_leave(relay, now_ms)) {
         proxy_member_suspect(relay->member, "it does not respond");
         relay->is_delayed = true;
         attempt_end(relay);
@@ -535,7 +533,7 @@ void proxy_relays_tick(struct proxy *proxy, uint64_t now_ms)
 {
     uint32_t connecting_count = 0;
 
-    proxy->tick_ms = now_ms + TICK_MS;
+    proxy->tick_ms = now_ms + PROXY_TICK_MS;
     if (proxy->members.current->health == PROXY_READY) {
         proxy_lookups_note_ready(&proxy->lookups);
     }
@@ -550,7 +548,7 @@ void proxy_relays_tick(struct proxy *proxy, uint64_t now_ms)
         if (at->request.is_blocking && connecting_count >= RECONNECTS_MAX) {
             proxy->tick_ms = now_ms + RECONNECT_TICK_MS;
         } else {
-            relay_advance(at, now_ms);
+            (at->request.is_queued ? queued_advance : relay_advance)(at, now_ms);
             connecting_count += is_connecting(at);
         }
     }
@@ -582,6 +580,8 @@ static void relay_begin(struct relay *relay)
         if (proxy->name != NULL && proxy_request_has_path(request, "/v1/session/create")) {
             relay->proxy->session_ms = relay->proxy->tick_ms = relay->began_ms;
         }
+    } else if (request->is_queued && !TAILQ_EMPTY(&proxy->writes)) {
+        relay->proxy->tick_ms = 0; /* by then, it is known which of those have been abandoned */
     } else {
         relay_advance(relay, relay->began_ms);
     }
@@ -662,6 +662,7 @@ void relay_end(struct relay *relay)
     }
     proxy_answer_release(relay->result);
     attempt_cancel(relay);
+    proxy_linger_end(relay);
     refusal_set(relay, NULL);
     LIST_REMOVE(relay, link);
     proxy->waits_count -= relay->request.is_open_ended;

@@ -4,7 +4,14 @@
 
 #include "cli/proxy/relay.h"
 
-enum { PROXY_DEADLINE_MARGIN_MS = 500 }; /* a new leader's clock can be behind */
+enum {
+    PROXY_DEADLINE_MARGIN_MS = 500, /* a new leader's clock can be behind */
+    PROXY_PATIENCE_MS = 2400, /* without a usable member; as long as a node waits for a leader */
+    PROXY_PLACE_MS = 10000,   /* for which a place in a lock's queue outlasts its member */
+    PROXY_SILENCE_MS = 3000,  /* of a member, for a request that cannot move */
+    PROXY_TICK_MS = 50,
+    PROXY_LINGERING_MAX = 3,
+};
 
 struct relay {
     struct http_stream stream; /* first, so that its functions can find the relay */
@@ -27,6 +34,11 @@ struct relay {
     uint32_t silences_count;      /* attempts that were ended for lack of a response */
     bool may_be_applied;
     bool is_degraded; /* the lookup now accepts a member's stale answer */
+
+    /* Of a queued acquire. Closing a connection would end the place, so attempts that the proxy has left stay open. */
+    struct proxy_fetch *lingering[PROXY_LINGERING_MAX]; /* a ring; NULL in unused slots */
+    uint32_t left_count;                                /* all such attempts */
+    uint32_t displaced_count; /* repetitions because one of them may have taken the place over */
 
     /* Of an ordinary write. */
     TAILQ_ENTRY(relay) order;
@@ -58,6 +70,8 @@ struct relay *relay_new(struct proxy *proxy, struct http_exchange *exchange,
 void relay_end(struct relay *relay);
 /* Starts the next attempt, answers, or leaves the request for a later tick. */
 void relay_advance(struct relay *relay, uint64_t now_ms);
+/* Whether the request can be sent again without being applied twice. */
+bool relay_is_repeatable(const struct relay *relay);
 /* Ends a request whose client has left. */
 void relay_drop(struct relay *relay);
 

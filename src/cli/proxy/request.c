@@ -14,6 +14,7 @@
 #include "base/text/parse.h"
 #include "base/time_units.h"
 #include "cli/proxy/answer.h"
+#include "cli/reply.h"
 
 enum {
     TEXT_SIZE_MAX = 1 << 20, /* far above the largest head that the server accepts */
@@ -213,6 +214,32 @@ static void route_classify(struct proxy_request *request)
     }
 }
 
+/* A request with an invalid ?queue is passed on like any other write, so that the node refuses it. */
+static void queue_classify(struct proxy_request *request)
+{
+    const char *target = request->target;
+
+    if ((request->http->method != HTTP_PUT && request->http->method != HTTP_POST) ||
+        !(starts_with(target, "/v1/kv/") || starts_with(target, "/v1/locks/")) ||
+        strchr(target, '?') == NULL) {
+        return;
+    }
+    json_t *parameters = proxy_request_parameters(request);
+    const char *session = reply_text(parameters, "acquire");
+    const uint64_t wait_ms = duration_ms(reply_text(parameters, "queue"), UINT64_MAX);
+    if (*session != '\0' && wait_ms <= BLOCKING_QUEUE_MAX_MS) {
+        const char *key = strchr(target + strlen("/v1/"), '/');
+        struct rk_buf place;
+        rk_buf_init(&place, TEXT_SIZE_MAX);
+        rk_buf_printf(&place, "%s%.*s", session, (int)strcspn(key, "?"), key);
+        request->place = text_end(&place);
+        request->wait_ms = wait_ms;
+        request->is_queued = request->is_blocking = request->is_repeatable = true;
+        request->is_ordinary = false;
+    }
+    json_decref(parameters);
+}
+
 /* A target can be a whole URL. It must not be able to change the host to which it is appended. */
 static const char *without_authority(const char *target)
 {
@@ -283,6 +310,7 @@ void proxy_request_init(struct proxy_request *request, const struct http_request
     route_classify(request);
     request->is_blocking &= is_get && !request->is_stream && !request->is_prepared_query;
     request->wait_ms = request->is_blocking ? request->wait_ms : 0;
+    queue_classify(request);
     request->is_open_ended =
         request->is_blocking || request->is_stream || starts_with(target, "/v1/apps/heartbeat/");
     token_choose(request, credentials);
@@ -292,6 +320,7 @@ void proxy_request_done(struct proxy_request *request)
 {
     rk_heap_free(request->token);
     rk_heap_free(request->node);
+    rk_heap_free(request->place);
     rk_heap_free(request->other_host);
     rk_heap_free(request->maintenance);
     rk_buf_done(&request->key);
@@ -336,6 +365,7 @@ char *proxy_request_target(const struct proxy_request *request, uint64_t elapsed
 {
     const char *original = request->target;
     const bool shortens_wait = request->is_blocking && elapsed_ms > 0;
+    const char *wait = request->is_queued ? "queue" : "wait";
     const char *node = request->takes_node && request->node == NULL ? request->machine : NULL;
     char separator = '?';
     struct rk_buf target;
@@ -351,7 +381,7 @@ char *proxy_request_target(const struct proxy_request *request, uint64_t elapsed
         separator = '&';
     }
     for (struct query query = query_begin(original); query_next(&query);) {
-        if (!(shortens_wait && query_is(&query, "wait")) &&
+        if (!(shortens_wait && query_is(&query, wait)) &&
             !(node != NULL && query_is(&query, "node"))) {
             rk_buf_append_byte(&target, (uint8_t)separator);
             target_append(&target, query.raw);
@@ -359,7 +389,7 @@ char *proxy_request_target(const struct proxy_request *request, uint64_t elapsed
         }
     }
     if (shortens_wait) { /* wait=0 would select the default */
-        rk_buf_printf(&target, "&wait=%" PRIu64 "ms",
+        rk_buf_printf(&target, "&%s=%" PRIu64 "ms", wait,
                       request->wait_ms > elapsed_ms ? request->wait_ms - elapsed_ms : 1);
     }
     if (adds_cached) {
@@ -372,11 +402,12 @@ bool proxy_is_hop_header(const char *name)
 {
     /* Without the headers of other proxies, a node attributes every request to this machine. */
     static const char *const names[] = {
-        "Connection",      "Content-Length",    "Date",
-        "Expect",          "Forwarded",         "Host",
-        "HTTP2-Settings",  "Keep-Alive",        "TE",
-        "Trailer",         "Transfer-Encoding", "Upgrade",
-        "X-Forwarded-For", "X-Forwarded-Host",  PROXY_NODE_HEADER,
+        "Connection",       "Content-Length",    "Date",
+        "Expect",           "Forwarded",         "Host",
+        "HTTP2-Settings",   "Keep-Alive",        "TE",
+        "Trailer",          "Transfer-Encoding", "Upgrade",
+        "X-Forwarded-For",  "X-Forwarded-Host",  PROXY_NODE_HEADER,
+        PROXY_QUEUE_HEADER,
     };
 
     for (size_t i = 0; i < RK_COUNT_OF(names); i++) {
@@ -423,6 +454,9 @@ struct curl_slist *proxy_request_headers(const struct proxy_request *request)
     }
     if (request->maintenance != NULL) {
         header_add(&headers, PROXY_MAINTENANCE_HEADER, request->maintenance);
+    }
+    if (request->is_queued) {
+        header_add(&headers, PROXY_QUEUE_HEADER, "1");
     }
     if (request->own_key[0] != '\0') {
         header_add(&headers, "Idempotency-Key", request->own_key);

@@ -18,7 +18,8 @@ struct proxy_request {
     bool has_default_token;
     bool is_write;
     bool is_repeatable; /* sending it twice cannot apply it twice */
-    bool is_blocking;   /* a read that waits for a change */
+    bool is_blocking;   /* a read that waits for a change, or a queued acquire */
+    bool is_queued;     /* an acquire with ?queue, which waits for its turn */
     bool is_stream;     /* its response has no end */
     bool is_open_ended; /* one of those two, or a heartbeat, which a node also holds */
     bool is_ordinary;   /* a write to keys, sessions or the catalog, which can take a key */
@@ -32,6 +33,7 @@ struct proxy_request {
     uint64_t wait_ms;    /* how long it may block */
     uint64_t age_max_ms; /* of an old answer */
     struct rk_buf key;   /* of a lookup: everything except the token that selects its answer */
+    char *place;         /* of a queued acquire: its session and key; otherwise NULL */
     char *node;          /* its own ?node=, or NULL */
 
     /* What the relay adds. */

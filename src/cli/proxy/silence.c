@@ -1,5 +1,7 @@
 #include "cli/proxy/silence.h"
 
+#include "base/heap.h"
+#include "base/min.h"
 #include "base/net/blocking_wait.h"
 
 enum {
@@ -8,6 +10,7 @@ enum {
     COPY_TRAVEL_MS = 3000, /* it must reach the leader before its key's deadline */
     WATCH_MS = 25000,      /* an idle stream has a comment every 15 s */
     FINAL_MS = 60000,
+    STREAM_SILENCE_MS = 1000, /* of a member, for a stream that could resume at a ready one */
 };
 
 static uint64_t open_ended_end_ms(const struct relay *relay)
@@ -16,6 +19,11 @@ static uint64_t open_ended_end_ms(const struct relay *relay)
 
     if (proxy_request_has_path(request, "/v1/agent/monitor")) {
         return UINT64_MAX; /* a log can be silent for any time */
+    }
+    if (request->is_queued) { /* a node responds when the wait is over */
+        const uint64_t end_ms =
+            rk_max_u64(relay->began_ms + request->wait_ms, relay->active_ms) + PROXY_PLACE_MS;
+        return relay->member->is_listed ? end_ms : rk_min_u64(end_ms, relay->active_ms + WATCH_MS);
     }
     /* Repeating a query costs a handshake. A member's own address is no load balancer, so it is spared that. */
     if (request->is_stream || (request->is_blocking && !relay->member->is_listed)) {
@@ -70,4 +78,59 @@ bool proxy_silence_watch(struct relay *relay, uint64_t now_ms)
     relay->served_ms = now_ms;
     relay->fetch.needs_new_connection = true;
     return true;
+}
+
+bool proxy_should_leave(const struct relay *relay, uint64_t now_ms)
+{
+    const struct proxy_request *request = &relay->request;
+    const struct proxy_member *member = relay->member;
+
+    if (member->health == PROXY_READY || relay->fetch.is_paused) {
+        return false;
+    }
+    /* A probe can be late soon after the request was sent. A member that woke up then would apply this copy too. */
+    if (request->is_ttl_update && request->own_key[0] != '\0' &&
+        now_ms + PROXY_KEY_LIFE_MS <= relay->deadline_ms + PROXY_KEY_PROMPT_MS + PROXY_TICK_MS) {
+        return false;
+    }
+    const struct proxy_member *other =
+        proxy_members_choose(&relay->proxy->members, relay->failed_members);
+    const bool has_better =
+        other != NULL && other->health > member->health && other->health >= PROXY_UNREADY;
+    if (has_better && !relay->is_answered &&
+        (relay_is_repeatable(relay) || !relay->fetch.is_sent)) {
+        return true;
+    }
+    if (member->health == PROXY_UNREADY) { /* a lookup need not wait for a leader */
+        return request->is_lookup && !request->is_blocking && !relay->is_degraded &&
+               !relay->is_answered;
+    }
+    /* A node that is stopping refuses probes, but still finishes its requests. */
+    return now_ms >= rk_max_u64(member->heard_ms, relay->active_ms) +
+                         (request->is_stream && has_better ? STREAM_SILENCE_MS : PROXY_SILENCE_MS);
+}
+
+static void lingering_close(struct relay *relay, uint32_t slot)
+{
+    if (relay->lingering[slot] != NULL) {
+        proxy_fetch_end(&relay->proxy->fetcher, relay->lingering[slot]);
+        rk_heap_free(relay->lingering[slot]);
+        relay->lingering[slot] = NULL;
+    }
+}
+
+void proxy_linger(struct relay *relay)
+{
+    if (relay->request.is_queued && relay->fetch.is_sent && !relay->is_answered) {
+        const uint32_t slot = relay->left_count++ % PROXY_LINGERING_MAX;
+        lingering_close(relay, slot);
+        relay->lingering[slot] = proxy_fetch_detach(&relay->fetch);
+    }
+}
+
+void proxy_linger_end(struct relay *relay)
+{
+    for (uint32_t slot = 0; slot < PROXY_LINGERING_MAX; slot++) {
+        lingering_close(relay, slot);
+    }
 }

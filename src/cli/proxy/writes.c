@@ -129,6 +129,34 @@ void proxy_writes_advance(struct proxy *proxy, uint64_t now_ms)
     }
 }
 
+/* Repeating the older request would take the place from the newer one, and end it when the client closes the older one. */
+static bool is_superseded(const struct relay *relay)
+{
+    for (const struct relay *newer = LIST_FIRST(&relay->proxy->relays); newer != relay;
+         newer = LIST_NEXT(newer, link)) {
+        if (newer->request.is_queued && !newer->is_answered &&
+            strcmp(newer->request.place, relay->request.place) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+enum proxy_write_step proxy_queued_acquire_decide(const struct relay *relay, uint64_t now_ms)
+{
+    struct proxy_write_holds holds = {.holds_writes = false};
+
+    if (relay->may_be_applied) {
+        const bool is_over = now_ms >= relay->began_ms + relay->request.wait_ms + PROXY_PATIENCE_MS;
+        return is_over || is_superseded(relay) ? PROXY_WRITE_DROP : PROXY_WRITE_SEND;
+    }
+    for (const struct relay *at = TAILQ_FIRST(&relay->proxy->writes);
+         at != NULL && at->began_ms <= relay->began_ms; at = TAILQ_NEXT(at, order)) {
+        proxy_write_holds_add(&holds, at, now_ms);
+    }
+    return holds.holds_writes ? PROXY_WRITE_HOLD : PROXY_WRITE_SEND;
+}
+
 bool proxy_writes_change_registrations(const struct proxy *proxy)
 {
     for (struct relay *at = TAILQ_FIRST(&proxy->writes); at != NULL; at = TAILQ_NEXT(at, order)) {

@@ -34,6 +34,10 @@ void proxy_write_holds_add(struct proxy_write_holds *holds, const struct relay *
 /* Call after each run of the server. */
 void proxy_writes_advance(struct proxy *proxy, uint64_t now_ms);
 
+/* Decides the step of a queued acquire that has no running attempt. It waits behind earlier writes like any other, but holds back
+ * none. PROXY_WRITE_DROP means that its outcome is unknown and that it must not be repeated. */
+enum proxy_write_step proxy_queued_acquire_decide(const struct relay *relay, uint64_t now_ms);
+
 /* Whether an unanswered write may change the machine's registrations. */
 bool proxy_writes_change_registrations(const struct proxy *proxy);
 
