@@ -77,6 +77,24 @@ bool machine_rights_show(const struct api_access *access, const struct sm_root *
                : access_shows(access, ACL_SESSION, session->record.node);
 }
 
+bool machine_rights_show_name(const struct api_access *access, const struct sm_root *root,
+                              const struct sm_session *session, struct rk_bytes key)
+{
+    if (machine_rights_show(access, root, session)) {
+        return true;
+    }
+    const struct acl_rights *rights = &access->token.rights;
+    /* A rule that also covers "/" is a general one. */
+    if (!acl_allows(rights, ACL_SESSION, rk_bytes_of("/holders"), ACL_READ) ||
+        acl_allows(rights, ACL_SESSION, rk_bytes_of("/"), ACL_READ) ||
+        !acl_allows(rights, ACL_KEY, key, ACL_WRITE)) {
+        return false;
+    }
+    struct acl_rights unless_denied = *rights;
+    unless_denied.allows_by_default = true;
+    return acl_allows(&unless_denied, ACL_SESSION, session->record.node, ACL_READ);
+}
+
 static bool creates_session(enum sm_command_type type)
 {
     return type == SM_COMMAND_SESSION_CREATE || type == SM_COMMAND_SESSION_CREATE_TIED ||

@@ -17,6 +17,11 @@
 bool machine_rights_show(const struct api_access *access, const struct sm_root *root,
                          const struct sm_session *session);
 
+/* Whether the caller may see the name of a session that holds or waits for `key`. An explicit rule `session "/holders"`, which
+ * `cluster invite` grants, allows that for the keys that the caller may lock, unless another rule denies the session's node. */
+bool machine_rights_show_name(const struct api_access *access, const struct sm_root *root,
+                              const struct sm_session *session, struct rk_bytes key);
+
 /* Replaces sm_authorize_command() for rights with has_machine_policy. */
 bool machine_rights_authorize(const struct sm_authorizer *auth, const struct sm_command *command);
 

@@ -29,7 +29,7 @@ static void lock_render(struct rk_json *json, const struct lock_list *list)
     rk_json_member_text(json, "Session", id);
     rk_json_member_u64(json, "AcquireIndex", lock->acquire_index);
     if (sm_session_get(&list->root, &lock->session, &session) && session.record.name.size > 0 &&
-        machine_rights_show(list->access, &list->root, &session)) {
+        machine_rights_show_name(list->access, &list->root, &session, lock->key)) {
         rk_json_name(json, "SessionName");
         (void)rk_json_bytes(json, session.record.name);
     }

@@ -38,6 +38,10 @@ static const struct policy lookup_policy = {
     "service_prefix \"\" { policy = \"read\" }\nnode_prefix \"\" { policy = \"read\" }\n"};
 static const struct policy unnamed_policy = {PROXY_UNNAMED_POLICY,
                                              "Lets an invited machine claim one name", ""};
+/* api/machine_rights.h describes the rule. It is not in a service's policy, which earlier tokens share. */
+static const struct policy holders_policy = {
+    "raftkv-lock-holders", "Lets an invited machine see who holds or waits for its locks",
+    "session \"/holders\" { policy = \"read\" }\n"};
 
 struct invite {
     struct site site;
@@ -406,6 +410,11 @@ static bool group_grant(struct invite *invite, const char *prefix, json_t *token
         &(struct policy){name, "Lets proxies stand for the machines of a group", rules}, token);
 }
 
+static bool has_room(const json_t *token)
+{
+    return json_array_size(json_object_get(token, "Policies")) < TOKEN_POLICIES_MAX;
+}
+
 static bool services_grant(struct invite *invite, const struct args *args, json_t *token)
 {
     struct rk_buf grants;
@@ -422,10 +431,11 @@ static bool services_grant(struct invite *invite, const struct args *args, json_
     invitation_set(&invite->invitation, INVITATION_GRANTS, rk_buf_bytes(&grants));
     rk_buf_done(&grants);
     if (args->host_prefix != NULL) {
-        return is_done && group_grant(invite, args->host_prefix, token);
+        is_done = is_done && group_grant(invite, args->host_prefix, token);
+    } else if (has_room(token)) {
+        is_done = is_done && policy_attach(&invite->site, &unnamed_policy, token);
     }
-    return is_done && (json_array_size(json_object_get(token, "Policies")) >= TOKEN_POLICIES_MAX ||
-                       policy_attach(&invite->site, &unnamed_policy, token));
+    return is_done && (!has_room(token) || policy_attach(&invite->site, &holders_policy, token));
 }
 
 static bool programs_invite(struct invite *invite, const struct args *args)

@@ -79,6 +79,9 @@ expect 200 PUT session/create
 session=$(jq -r .ID <<<"$BODY")
 expect 200 PUT "kv/locks/web/leader?acquire=$session"
 expect 403 PUT "kv/locks/mail/leader?acquire=$session"
+# shellcheck disable=SC2016 # the inner shell expands it
+on m1 lock locks/web/job -- sh -c 'curl -s "$0"' "127.0.0.1:$PORT/v1/locks" >holders
+jq -e '.[] | select(.Key == "locks/web/job") | .SessionName' holders >/dev/null || fail "no holder is named: $(cat holders)"
 on m2 lock locks/web/job -- true || fail "cannot lock at a member"
 refused 'another machine has the name' pipe m2 --service=web --node 192.0.2.1
 
