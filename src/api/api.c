@@ -43,6 +43,7 @@ static void call_init(struct api_call *call, const struct api_options *options,
     call->is_derived = false;
     call->written_hash = 0;
     call->action = API_RESPOND;
+    call->queueing = API_QUEUE_NONE;
     call->consistency = API_DEFAULT;
     call->cached_age_max_ms = 0;
     call->is_cache_hit = false;

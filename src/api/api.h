@@ -39,6 +39,14 @@ enum api_consistency {
     API_STALE,      /* this node's local state */
 };
 
+/* How an acquire with ?queue goes on: see api/kv/kv_queue.h. */
+enum api_queueing {
+    API_QUEUE_NONE,      /* any other request */
+    API_QUEUE_JOIN,      /* join the queue, and propose the frame only to write a body */
+    API_QUEUE_TRY_FIRST, /* propose the frame, so that a free lock does not raise the feature level */
+    API_QUEUE_UNAVAILABLE, /* only propose the frame */
+};
+
 struct client_loads; /* api/cluster/client_load.h */
 struct rk_json;
 
@@ -104,6 +112,7 @@ struct api_call {
     bool awaits_merge;      /* and that read needs the latest change of its app */
     bool is_newcomer;       /* a heartbeat of an unregistered instance that runs nothing */
     enum api_action action;
+    enum api_queueing queueing;
     enum api_consistency consistency;
     uint64_t cached_age_max_ms; /* ?cached: staleness limit; 0 forbids stale reads */
     bool is_cache_hit;

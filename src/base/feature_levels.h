@@ -71,8 +71,11 @@ enum {
     /* A standby is not displaced by another role of its server. */
     SM_ROLES_LEVEL = 13,
 
+    /* Sessions wait for locks in queues. */
+    SM_QUEUES_LEVEL = 14,
+
     RK_FEATURE_LEVEL_NEW = 12, /* the level of a new cluster */
-    RK_FEATURE_LEVEL_MAX = 13, /* the highest level that this version supports */
+    RK_FEATURE_LEVEL_MAX = 14, /* the highest level that this version supports */
 };
 
 #endif

@@ -10,15 +10,12 @@
 #include "base/clock.h"
 #include "base/heap.h"
 #include "base/log_file.h"
-#include "base/min.h"
 #include "server/gateway_worker.h"
 #include "server/read_summaries.h"
 #include "server/shown_settings.h"
 
 enum {
-    JITTER_SHARE = 16, /* at most this part of a wait is added to it */
-    REVALIDATIONS_MAX = 3,
-    RACE_MS_MAX = 10000,      /* how long a write that keeps losing races is tried again */
+    JITTER_SHARE = 16,        /* at most this part of a wait is added to it */
     JITTER_FROM_US = 1000000, /* longer waits only: the short ones are meant */
 };
 
@@ -40,6 +37,9 @@ static void add_cors_headers(void *context, const struct http_request *request,
 
 void gateway_respond(struct call *call, struct http_response *response)
 {
+    if (call->waiter != NULL && gateway_queue_delays(call, response)) {
+        return;
+    }
     gateway_measure_response(call, response);
     if (call->loop->gateway->is_audited) {
         gateway_audit_end(call, response);
@@ -123,7 +123,7 @@ static void refuse(struct call *call, uint32_t status, enum error_code code, con
     gateway_respond(call, &response);
 }
 
-static void answer(struct call *call)
+void gateway_answer(struct call *call)
 {
     struct gateway_loop *loop = call->loop;
     struct http_response response;
@@ -205,16 +205,17 @@ static bool may_hold(const struct call *call, enum client_kind kind)
     const struct api_call *api = &call->api;
 
     if (api->wants_refresh || api->waits_after_write || api->fallback_frame.size > 0 ||
-        call->is_fresh || call->job != NULL) {
+        call->is_fresh || call->job != NULL || call->waiter != NULL) {
         return false;
     }
     return kind == CLIENT_WRITE || (kind == CLIENT_READ && api->topic.kind == SM_TOPIC_NONE &&
                                     api->parameters.pointer == NULL && !api->route->has_raw_body);
 }
 
-static void submit(struct call *call, struct http_exchange *exchange, enum client_kind kind)
+void gateway_submit_as(struct call *call, enum client_kind kind)
 {
     struct client_request *request = &call->request;
+    struct http_exchange *exchange = request->exchange;
 
     request->kind = kind;
     request->is_strict = call->api.consistency == API_CONSISTENT;
@@ -257,7 +258,7 @@ static void submit_wait_until(struct call *call, struct http_exchange *exchange,
     wait->token = call->api.access != NULL ? &call->access->token : NULL;
     wait->is_stale =
         call->api.consistency == API_STALE && node_has_caught_up(call->loop->gateway->node);
-    submit(call, exchange, CLIENT_READ);
+    gateway_submit_as(call, CLIENT_READ);
     http_exchange_watch_hangup(exchange);
 }
 
@@ -322,7 +323,7 @@ static void on_hangup(void *context, struct http_exchange *exchange)
 static void restore(struct call *call, struct http_exchange *exchange)
 {
     if (gateway_restore_begin(call, http_exchange_request(exchange)->sink)) {
-        submit(call, exchange, CLIENT_RESTORE);
+        gateway_submit_as(call, CLIENT_RESTORE);
     } else {
         refuse(call, 429, ERROR_TOO_MANY_REQUESTS,
                "This node has only just learned of the token; retry");
@@ -333,12 +334,15 @@ static void begin_to_wait(struct call *call, struct http_exchange *exchange, enu
 {
     switch (action) {
     case API_PROPOSE:
+        if (call->api.queueing != API_QUEUE_NONE && gateway_queue_begin(call)) {
+            return;
+        }
         if (!call->api.waits_after_write || gateway_heartbeat_admit(call)) {
-            submit(call, exchange, CLIENT_WRITE);
+            gateway_submit_as(call, CLIENT_WRITE);
         }
         return;
     case API_ADMIN:
-        submit(call, exchange, CLIENT_ADMIN);
+        gateway_submit_as(call, CLIENT_ADMIN);
         return;
     case API_RESTORE:
         restore(call, exchange);
@@ -351,7 +355,7 @@ static void begin_to_wait(struct call *call, struct http_exchange *exchange, enu
         } else if (call->api.topic.kind != SM_TOPIC_NONE) {
             submit_wait(call, exchange);
         } else {
-            submit(call, exchange, CLIENT_READ);
+            gateway_submit_as(call, CLIENT_READ);
         }
         return;
     case API_RESPOND:
@@ -395,8 +399,8 @@ void gateway_proceed(struct call *call, struct http_response *response)
     begin_to_wait(call, call->request.exchange, action);
 }
 
-static void begin(struct call *call, struct http_exchange *exchange,
-                  const struct http_request *request)
+void gateway_begin(struct call *call, struct http_exchange *exchange,
+                   const struct http_request *request)
 {
     struct http_response response;
 
@@ -413,7 +417,7 @@ static void on_request(void *context, struct http_exchange *exchange,
 
     *http_exchange_user(exchange) = call;
     call->received_bytes = request->body.size;
-    begin(call, exchange, request);
+    gateway_begin(call, exchange, request);
 }
 
 static void on_discarded(void *context, struct http_exchange *exchange,
@@ -424,93 +428,7 @@ static void on_discarded(void *context, struct http_exchange *exchange,
     *http_exchange_user(exchange) = call;
     call->received_bytes = 0;
     call->lacks_body = true;
-    begin(call, exchange, request);
-}
-
-static void begin_again(struct call *call, struct http_exchange *exchange)
-{
-    api_end(&call->api);
-    call->request = (struct client_request){0};
-    sm_result_init(&call->request.result);
-    call->is_fresh = true;
-    begin(call, exchange, http_exchange_request(exchange));
-}
-
-void gateway_request_reset(struct call *call, struct http_exchange *exchange)
-{
-    rk_buf_done(&call->request.frame);
-    sm_result_done(&call->request.result);
-    call->request =
-        (struct client_request){.exchange = exchange, .server = http_exchange_server(exchange)};
-    sm_result_init(&call->request.result);
-}
-
-/* A member is too old for the command, or a session cannot be tied to a check. */
-static bool may_fall_back(const struct client_request *request)
-{
-    return request->status == RK_BEHIND ||
-           (request->kind == CLIENT_WRITE && request->status == RK_OK &&
-            (request->result.reason == SM_CHECK_UNKNOWN ||
-             request->result.reason == SM_TOO_MANY_SESSIONS));
-}
-
-static void submit_fallback(struct call *call, struct http_exchange *exchange)
-{
-    gateway_request_reset(call, exchange);
-    gateway_warning_log(call);
-    submit(call, exchange, CLIENT_WRITE);
-}
-
-/* A schema changed between the validation and the write, or this node had not applied the change yet. */
-static bool must_validate_again(const struct call *call)
-{
-    return call->request.kind == CLIENT_WRITE && call->request.status == RK_OK &&
-           call->request.result.reason == SM_VALIDATION_OUTDATED &&
-           call->revalidations_count < REVALIDATIONS_MAX;
-}
-
-static void validate_again(struct call *call, struct http_exchange *exchange)
-{
-    gateway_request_reset(call, exchange);
-    call->revalidations_count++;
-    api_validate_again(&call->api);
-    submit(call, exchange, CLIENT_READ);
-}
-
-static bool must_race_again(const struct call *call)
-{
-    return call->request.kind == CLIENT_WRITE && call->request.status == RK_OK &&
-           api_write_lost_race(&call->api, &call->request.result) &&
-           (call->races_count == 0 || rk_monotonic_ms() < call->until_ms);
-}
-
-/* Of the writes that read the same version of a key, one succeeds. The others pause for a random time that grows with
- * each attempt, or they would fill the log with conflicts. */
-static void race_again(struct call *call, struct http_exchange *exchange)
-{
-    const uint64_t now_ms = rk_monotonic_ms();
-    const uint64_t pause_max_ms = UINT64_C(1)
-                                  << rk_min_u64(call->races_count, GATEWAY_RACE_PAUSE_SHIFT_MAX);
-
-    if (call->races_count++ == 0) {
-        call->until_ms = now_ms + RACE_MS_MAX;
-    }
-    gateway_request_reset(call, exchange);
-    call->request.wait.until_ms = now_ms + rk_prng_below(&call->loop->prng, pause_max_ms);
-    api_validate_again(&call->api);
-    submit(call, exchange, CLIENT_READ);
-}
-
-/* A follower learns that its restore has succeeded before it applies it. A read waits for that. */
-static void await_restored_state(struct call *call, struct http_exchange *exchange)
-{
-    struct client_restore *done = call->request.restore;
-
-    gateway_request_reset(call, exchange);
-    call->request.kind = CLIENT_READ;
-    call->request.restore = done;
-    http_exchange_suspend(exchange);
-    gateway_submit(call);
+    gateway_begin(call, exchange, request);
 }
 
 static void on_complete(void *context, struct http_exchange *exchange, void *completion)
@@ -538,25 +456,17 @@ static void on_complete(void *context, struct http_exchange *exchange, void *com
         http_exchange_suspend(exchange);
         return;
     }
-    if (call->api.wants_refresh && http_exchange_is_orphan(exchange)) {
-        call->request.status = RK_BUSY; /* it would run without its token and idempotency key */
+    if (((call->waiter != NULL || call->api.queueing != API_QUEUE_NONE) &&
+         gateway_queue_complete(call)) ||
+        gateway_retry(call)) {
+        return;
     }
-    if (call->api.wants_refresh && call->request.status == RK_OK) {
-        begin_again(call, exchange);
-    } else if (call->request.kind == CLIENT_RESTORE && call->request.status == RK_OK) {
-        await_restored_state(call, exchange);
-    } else if (must_validate_again(call)) {
-        validate_again(call, exchange);
-    } else if (must_race_again(call)) {
-        race_again(call, exchange);
-    } else if (may_fall_back(&call->request) && api_fall_back(&call->api)) {
-        submit_fallback(call, exchange);
-    } else if (call->api.waits_after_write) {
+    if (call->api.waits_after_write) {
         if (!gateway_heartbeat_wait(call)) {
-            answer(call);
+            gateway_answer(call);
         }
     } else if (!may_wait_again(call) || !wait_again(call, exchange)) {
-        answer(call);
+        gateway_answer(call);
     }
 }
 
@@ -618,6 +528,7 @@ struct gateway *gateway_new(const struct options *options, struct node *node,
         gateway->loops[i].meter = rk_meter_of(node_meters(node), RK_METER_HTTP, i);
         gateway->loops[i].slots_first = i * GATEWAY_SLOTS_PER_LOOP;
         rk_prng_seed(&gateway->loops[i].prng, rk_random_u64());
+        gateway->loops[i].queue_owner = rk_prng_next(&gateway->loops[i].prng);
         gateway_reads_init(&gateway->loops[i]);
     }
     return gateway;

@@ -15,6 +15,7 @@ enum { GATEWAY_SUBMITTED_MAX = 64, GATEWAY_ANSWERED_MAX = 256, GATEWAY_BODY_ROOM
 enum { GATEWAY_WARNING_SLOTS = 32 };
 enum { GATEWAY_RACE_PAUSE_SHIFT_MAX = 6 }; /* see race_again() */
 
+struct call_waiter;
 struct gateway_loop;
 struct event_stream;
 struct held_stream;
@@ -63,6 +64,7 @@ struct call {
     uint32_t completions_due;       /* outstanding, for `request` and `give_up` */
     struct event_stream *events;    /* the stream, if it is a watch; owned by the response */
     struct monitor *monitor;        /* the stream, if it is the log; owned by the response */
+    struct call_waiter *waiter;     /* owned, or NULL; see gateway_queue.c */
     bool has_waited;                /* a wait has ended since the stream last sent data */
     uint64_t until_ms;              /* the end of the races, or of the wait after a heartbeat */
     raft_index written_index;       /* the index at which the leader accepted the heartbeat */
@@ -88,6 +90,8 @@ struct gateway_loop {
     struct api_guard *guard; /* owned; NULL with acl = off */
     bool denies_by_default;
     struct rk_prng prng;
+    uint64_t queue_owner;      /* of the places of this loop's waiters: statemachine/queue.h */
+    uint64_t queue_renewal_ms; /* when a waiter should renew its lease */
     struct response_cache cache;
     uint64_t cache_hits; /* hits and misses not yet added to the metrics */
     uint64_t cache_misses;
@@ -150,6 +154,17 @@ void gateway_respond(struct call *call, struct http_response *response);
 void gateway_proceed(struct call *call, struct http_response *response);
 /* Passes call->request to the node in this iteration's batch. A completion follows, even on failure. */
 void gateway_submit(struct call *call);
+/* Also suspends the exchange, and takes the frame of a write from call->api. */
+void gateway_submit_as(struct call *call, enum client_kind kind);
+/* Lets the API begin the request, and performs its action. */
+void gateway_begin(struct call *call, struct http_exchange *exchange,
+                   const struct http_request *request);
+/* Responds to a completed call->request. */
+void gateway_answer(struct call *call);
+
+/* gateway_retry.c */
+/* Returns false if the completed request needs no further submission. */
+bool gateway_retry(struct call *call);
 /* Prepares a completed call->request for another submission. */
 void gateway_request_reset(struct call *call, struct http_exchange *exchange);
 
@@ -181,6 +196,14 @@ void gateway_shares_done(struct gateway *gateway);
 bool gateway_heartbeat_admit(struct call *call);
 /* Handles each completion. Returns false if it is time to respond. */
 bool gateway_heartbeat_wait(struct call *call);
+
+/* gateway_queue.c, for calls with api.queueing or a waiter. The first three return true if they have taken over. */
+/* Call it before the frame is proposed. */
+bool gateway_queue_begin(struct call *call);
+bool gateway_queue_complete(struct call *call);
+/* For a call with a waiter. It takes an error response, and sends it once the request has left the queue. */
+bool gateway_queue_delays(struct call *call, struct http_response *response);
+void gateway_queue_free(struct call *call);
 
 /* gateway_read.c */
 void gateway_reads_init(struct gateway_loop *loop);

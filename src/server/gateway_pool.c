@@ -22,6 +22,7 @@ struct call *gateway_call_new(struct gateway_loop *loop)
     call->completions_due = 0;
     call->events = NULL;
     call->monitor = NULL;
+    call->waiter = NULL;
     call->has_waited = false;
     call->is_fresh = false;
     call->lacks_body = false;
@@ -42,6 +43,9 @@ void gateway_call_free(struct call *call)
 
     if (call->job != NULL) {
         gateway_job_end(call);
+    }
+    if (call->waiter != NULL) {
+        gateway_queue_free(call);
     }
     gateway_read_end(call);
     api_end(&call->api);

@@ -104,6 +104,8 @@
     X(SM_COMMAND_APP_FREEZE, 116, sm_kind_app_freeze)                        \
     X(SM_COMMAND_SECRET_ADD, 125, sm_kind_secret_add)                        \
     X(SM_COMMAND_SECRET_REMOVE, 126, sm_kind_secret_remove)                  \
+    X(SM_COMMAND_QUEUE_JOIN, 130, sm_kind_queue_join)                        \
+    X(SM_COMMAND_QUEUE_LEAVE, 131, sm_kind_queue_leave)                      \
     X(SM_COMMAND_RESTORE_BEGIN_KEEP_TOKENS, 45, sm_kind_restore_begin_keep_tokens)
 
 #define SM_COMMAND_ENUM(type, value, kind) type = (value),
@@ -191,6 +193,18 @@ struct sm_kv_op {
     raft_index index;
     bool has_session;
     struct rk_uuid session; /* all zeros matches no session */
+};
+
+/* QUEUE_JOIN takes a free lock for which nobody waits, or gives the session a place (queue.h). QUEUE_LEAVE ends the ticket's place. A
+ * result with a fence means that the session holds the lock. Rejections of a join: SM_SESSION_UNKNOWN, SM_TOO_MANY_LOCKS, SM_QUEUE_FULL. */
+struct sm_command_queue {
+    struct rk_bytes key;
+    struct rk_uuid session;
+    uint64_t ticket; /* identifies the request; not 0 */
+    uint64_t owner;  /* join: see struct sm_waiter, as for `flags` */
+    uint64_t flags;
+    bool is_repeat;  /* join: takes the place from another ticket only if it has lapsed */
+    bool gives_back; /* leave: releases a lock that was granted to the ticket */
 };
 
 /* Transaction limits. The size leaves room for the command header and an SM_COMMAND_ONCE wrapper. */
@@ -618,6 +632,7 @@ struct sm_command {
         struct sm_command_delete delete;
         struct sm_command_delete_prefix delete_prefix;
         struct sm_kv_op op;
+        struct sm_command_queue queue;
         struct sm_command_session session;
         struct sm_command_expire expire;
         struct sm_command_txn txn;

@@ -69,6 +69,7 @@ struct sm_root {
     const struct omap_node *token_clients;
     uint64_t tokens_bytes;
     const struct omap_node *ttls;
+    const struct omap_node *queues;         /* see queue.h */
     const struct omap_node *catalog;        /* see catalog.c */
     const struct omap_node *schemas;        /* see schemas.h */
     struct registry_root registry;          /* the service catalog and ACLs */
@@ -153,6 +154,7 @@ enum sm_topic_kind {
     SM_TOPIC_ACL, /* any ACL object */
     SM_TOPIC_APP, /* one app's existence, definition, merge status and versions, but not its reports */
     SM_TOPIC_APPS, /* all apps with their inputs and reports, and all instances and checks */
+    SM_TOPIC_ACQUIRED, /* a session acquires a lock; the topic's key is the session's ID and then the key */
     SM_TOPIC_KINDS_COUNT
 };
 struct acl_rights;
@@ -188,9 +190,13 @@ struct sm_held_lock {
     struct rk_bytes key; /* borrowed */
     struct rk_uuid session;
     raft_index acquire_index;
+    /* Unix time, or 0 if the key history was disabled or this node has the lock from a snapshot. It is not replicated. */
+    uint64_t acquired_wall_ms;
 };
 /* Finds the next lock by key, or the first if `after` is empty. Returns false at the end. */
 bool sm_lock_next(const struct sm_root *root, struct rk_bytes after, struct sm_held_lock *ret);
+/* Returns the index at which the session acquired the key's lock, or 0 if it does not hold it. */
+raft_index sm_lock_fence(const struct sm_root *root, struct rk_bytes key, const struct rk_uuid *id);
 /* Advances *key, which is empty at first, to the next key that the session has locked. Returns false at the end. */
 bool sm_lock_next_of(const struct sm_root *root, const struct rk_uuid *id, struct rk_bytes *key);
 

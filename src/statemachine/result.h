@@ -41,6 +41,7 @@ enum sm_reason {
     SM_HISTORY_GONE = 26,        /* a version that a revert needs is unavailable */
     SM_VALIDATION_OUTDATED = 27, /* schemas.h */
     SM_INVALID_CHAIN = 28,       /* apps/chain.h; since feature level 10 */
+    SM_QUEUE_FULL = 29,          /* queue.h */
     SM_REASONS_COUNT,
 };
 

@@ -4,7 +4,7 @@
 #include "statemachine/tables.h"
 
 enum {
-    /* Every table except those of keys, schemas and apps has secondary indexes of about its own size. */
+    /* Every table except those of keys, schemas, apps and queues has secondary indexes of about its own size. */
     INDEXED = 2,
     /* A registered instance is in several indexes. */
     REGISTERED = 3,
@@ -17,6 +17,7 @@ uint64_t sm_size_weight(uint32_t type)
     case SM_IMAGE_KV:
     case SM_IMAGE_SCHEMAS:
     case SM_IMAGE_APPS:
+    case SM_IMAGE_QUEUES:
         return 1;
     case SM_IMAGE_LOCKS:
     case SM_IMAGE_DELAYS:

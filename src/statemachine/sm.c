@@ -45,6 +45,7 @@ struct omap *sm_map(struct sm *sm, uint32_t i)
         &sm->apps.rows,
         &sm->apps.orders,
         &sm->token_clients,
+        &sm->queues,
     };
     return maps[i];
 }
@@ -205,6 +206,7 @@ enum rk_status sm_apply(struct sm *sm, const struct sm_place *place, struct rk_b
         sm_revert_write(sm, place, UINT64_MAX);
     }
     sm_ties_end_lost(sm, place);
+    sm_queue_hand_over(sm);
     sm_versions_end_entry(&sm->versions);
     registry_entry_end(&sm->registry);
     ret->accepted = ret->reason == SM_DONE;
@@ -248,6 +250,7 @@ struct sm_root sm_view(const struct sm *sm)
         .token_clients = sm->token_clients.root,
         .tokens_bytes = sm->tokens_bytes,
         .ttls = sm->ttls.root,
+        .queues = sm->queues.root,
         .catalog = sm->catalog.root,
         .schemas = sm->schemas.root,
         .registry = registry_view(&sm->registry),

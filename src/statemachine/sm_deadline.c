@@ -140,7 +140,9 @@ static uint64_t next_but_keys_ms(const struct sm *sm)
     const uint64_t sweep_ms =
         rk_min_u64(first_ms(sm, SM_DEADLINE_DELAY), first_ms(sm, SM_DEADLINE_TOKEN));
 
-    return rk_min_u64(first_ms(sm, SM_DEADLINE_SESSION), sm_time_add(sweep_ms, SWEEP_LATE_MS));
+    return rk_min_u64(
+        rk_min_u64(first_ms(sm, SM_DEADLINE_SESSION), first_ms(sm, SM_DEADLINE_QUEUE)),
+        sm_time_add(sweep_ms, SWEEP_LATE_MS));
 }
 
 uint64_t sm_next_deadline_ms(const struct sm *sm)

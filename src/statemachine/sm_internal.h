@@ -28,6 +28,7 @@ struct sm {
     struct omap sessions;
     struct omap tokens;
     struct omap ttls;
+    struct omap queues;  /* see queue_rows.h */
     struct omap catalog; /* see catalog.c */
     struct omap schemas; /* prefix -> schema; flags: 1 if the values are YAML */
     struct registry registry;
@@ -56,7 +57,8 @@ struct sm {
 
     /* Secondary indexes, which are not part of images. Roots have `held` and `token_clients`. A prefix deletion
      * may leave stale keys in `held` and `deadlines`; `locks` and `ttls` are authoritative. */
-    struct omap held;      /* key: session ID, locked key */
+    struct omap
+        held; /* key: session ID, locked key; modify_index, flags: index and Unix time of the acquisition */
     struct omap checked;   /* key: member name, 0, ID of a session tied to its serfHealth */
     struct omap ties;      /* the same for registry checks: sm_ties.c */
     struct omap placed;    /* key: u8 size and name of a node, ID of one of its sessions */
@@ -72,7 +74,7 @@ struct sm {
 };
 
 /* sm.c: access to every map by number. */
-enum { SM_MAPS_COUNT = 22 };
+enum { SM_MAPS_COUNT = 23 };
 struct omap *sm_map(struct sm *sm, uint32_t i);
 
 /* sm_kv.c: keys. */
@@ -135,8 +137,14 @@ void sm_lock_give_back(struct sm *sm, const struct sm_place *place, const struct
 bool sm_lock_holder(const struct sm *sm, struct rk_bytes key, struct rk_uuid *ret,
                     raft_index *ret_index);
 bool sm_lock_is_of(const struct sm *sm, struct rk_bytes key, const struct rk_uuid *id);
-/* Removes the key's lock, if any. */
-void sm_lock_drop(struct sm *sm, struct rk_bytes key);
+/* Removes the key's lock, if any. With `is_forced`, its queue waits for the holder's lock delay. */
+void sm_lock_drop(struct sm *sm, struct rk_bytes key, bool is_forced);
+/* Releases the key's lock, if any, and keeps the key's value and flags. */
+void sm_lock_let_go(struct sm *sm, raft_index index, struct rk_bytes key);
+/* Returns the end of the key's lock delay, or 0. */
+uint64_t sm_lock_delay_end_ms(const struct sm *sm, struct rk_bytes key);
+/* Whether the session would have reached its limit with `taken` more locks. */
+bool sm_lock_has_too_many(struct sm *sm, const struct rk_uuid *id, uint32_t taken);
 /* Releases or deletes the keys of an ending session, with a lock delay until `delay_until_ms`. */
 void sm_lock_drop_all(struct sm *sm, raft_index index, const struct rk_uuid *id, bool deletes_keys,
                       uint64_t delay_until_ms);
@@ -148,6 +156,22 @@ void sm_lock_follow(struct sm *sm, const struct omap_entry *lock); /* indexes on
 
 /* Returns an upper bound on the number of locks that the session holds. */
 uint64_t sm_lock_count(const struct sm *sm, const struct rk_uuid *id);
+
+/* sm_queue.c: the queues of locks. These run inside an entry, except for the last. */
+void sm_queue_join(struct sm *sm, const struct sm_command_queue *command, struct sm_result *ret);
+void sm_queue_leave(struct sm *sm, const struct sm_command_queue *command, struct sm_result *ret);
+/* The session has acquired the lock, possibly again. */
+void sm_queue_acquired(struct sm *sm, struct rk_bytes key, const struct rk_uuid *session);
+/* An acquire without a queue has found the lock held. */
+void sm_queue_refused(struct sm *sm, struct rk_bytes key);
+/* The lock has become free. If `delayed_by` is not NULL, the queue waits for the lock delay of that session. */
+void sm_queue_freed(struct sm *sm, struct rk_bytes key, const struct rk_uuid *delayed_by);
+/* Call it before the locks of a deleted prefix are removed. */
+void sm_queue_deleting_prefix(struct sm *sm, struct rk_bytes prefix);
+void sm_queue_end_session(struct sm *sm, const struct rk_uuid *session);
+/* Serves a bounded number of the queues that are due. */
+void sm_queue_hand_over(struct sm *sm);
+void sm_queue_rebuild(struct sm *sm);
 
 /* sm_catalog.c: cluster members, and the sessions tied to their serfHealth. */
 /* Ends one bounded batch of the sessions that are tied to the member's check. */
@@ -225,6 +249,8 @@ void sm_session_end(struct sm *sm, const struct sm_place *place, const struct rk
 /* Returns the deadline of a session that is renewed at `time_ms`, or 0 for never. */
 uint64_t sm_session_ends_ms(const struct omap_entry *entry, uint64_t time_ms);
 bool sm_session_exists(const struct sm *sm, const struct rk_uuid *id);
+/* Returns the session's lock delay, or 0 if it does not exist. */
+uint64_t sm_session_delay_ms(const struct sm *sm, const struct rk_uuid *id);
 /* Lists expired sessions; see sm_find_expired(). */
 void sm_session_find_expired(const struct sm *sm, const struct sm_place *now, struct rk_buf *items,
                              struct sm_command_expire *ret);
@@ -237,6 +263,7 @@ enum sm_deadline_kind {
     SM_DEADLINE_DELAY = 2,
     SM_DEADLINE_TOKEN = 3,
     SM_DEADLINE_KEY = 4,
+    SM_DEADLINE_QUEUE = 5,
 };
 struct sm_deadline {
     uint64_t time_ms;

@@ -43,7 +43,7 @@ void sm_kv_remove(struct sm *sm, raft_index index, struct rk_bytes key)
     (void)omap_delete(&sm->kv, key);
     sm_tell_removed(sm, index, key);
     sm_apps_key_changed(&sm->apps, index, key);
-    sm_lock_drop(sm, key);
+    sm_lock_drop(sm, key, true);
     sm_ttl_set(sm, NULL, key, 0);
     sm_tombstones_add_key(&sm->tombstones, key, index);
     sm->kv_index = index;

@@ -32,11 +32,14 @@ uint64_t sm_lock_count(const struct sm *sm, const struct rk_uuid *id)
     return omap_prefix_total(sm->held.root, id_bytes(id)).count;
 }
 
-static void held_add(struct sm *sm, const struct rk_uuid *id, struct rk_bytes key)
+static void held_add(struct sm *sm, const struct rk_uuid *id, struct rk_bytes key, raft_index index,
+                     uint64_t wall_ms)
 {
     struct held_key held;
 
-    omap_put(&sm->held, &(struct omap_entry){.key = held_make(&held, id, key)});
+    omap_put(&sm->held, &(struct omap_entry){.key = held_make(&held, id, key),
+                                             .flags = wall_ms,
+                                             .modify_index = index});
 }
 
 /* The key behind a session's id in an item of `held`. */
@@ -91,11 +94,14 @@ bool sm_lock_next(const struct sm_root *root, struct rk_bytes after, struct sm_h
     const struct omap_cut cut = {.key = after, .side = OMAP_AFTER};
     const struct omap_item *item = omap_first_after(root->locks, cut).item;
     struct omap_entry entry;
+    struct held_key name;
 
     if (item != NULL) {
         omap_item_read(item, &entry);
         *ret = (struct sm_held_lock){.key = entry.key, .acquire_index = entry.create_index};
         memcpy(ret->session.bytes, entry.value.data, RK_UUID_SIZE);
+        omap_item_read(omap_find(root->held, held_make(&name, &ret->session, ret->key)), &entry);
+        ret->acquired_wall_ms = entry.flags;
     }
     return item != NULL;
 }
@@ -117,12 +123,27 @@ bool sm_lock_next_of(const struct sm_root *root, const struct rk_uuid *id, struc
     return false;
 }
 
+static raft_index fence_of(const struct omap_node *locks, struct rk_bytes key,
+                           const struct rk_uuid *id)
+{
+    const struct omap_item *item = omap_find(locks, key);
+    struct omap_entry entry;
+
+    if (item == NULL) {
+        return 0;
+    }
+    omap_item_read(item, &entry);
+    return memcmp(entry.value.data, id->bytes, RK_UUID_SIZE) == 0 ? entry.create_index : 0;
+}
+
+raft_index sm_lock_fence(const struct sm_root *root, struct rk_bytes key, const struct rk_uuid *id)
+{
+    return fence_of(root->locks, key, id);
+}
+
 bool sm_lock_is_of(const struct sm *sm, struct rk_bytes key, const struct rk_uuid *id)
 {
-    struct rk_uuid holder;
-    raft_index index = 0;
-
-    return sm_lock_holder(sm, key, &holder, &index) && rk_uuid_equal(&holder, id);
+    return fence_of(sm->locks.root, key, id) != 0;
 }
 
 static void lock_take(struct sm *sm, raft_index index, const struct sm_kv_op *op)
@@ -131,10 +152,10 @@ static void lock_take(struct sm *sm, raft_index index, const struct sm_kv_op *op
                                               .value = id_bytes(&op->session),
                                               .create_index = index,
                                               .modify_index = index});
-    held_add(sm, &op->session, op->key);
+    held_add(sm, &op->session, op->key, index, sm->registry.wall_ms);
 }
 
-void sm_lock_drop(struct sm *sm, struct rk_bytes key)
+void sm_lock_drop(struct sm *sm, struct rk_bytes key, bool is_forced)
 {
     struct rk_uuid holder;
     struct held_key held;
@@ -143,6 +164,7 @@ void sm_lock_drop(struct sm *sm, struct rk_bytes key)
     if (sm_lock_holder(sm, key, &holder, &index)) {
         (void)omap_delete(&sm->locks, key);
         (void)omap_delete(&sm->held, held_make(&held, &holder, key));
+        sm_queue_freed(sm, key, is_forced ? &holder : NULL);
     }
 }
 
@@ -163,7 +185,7 @@ static void held_tidy(struct sm *sm, const struct rk_uuid *id)
     }
 }
 
-static bool has_too_many(struct sm *sm, const struct rk_uuid *id, uint32_t taken)
+bool sm_lock_has_too_many(struct sm *sm, const struct rk_uuid *id, uint32_t taken)
 {
     if (sm_lock_count(sm, id) + taken < SM_SESSION_LOCKS_MAX) {
         return false;
@@ -174,7 +196,7 @@ static bool has_too_many(struct sm *sm, const struct rk_uuid *id, uint32_t taken
 
 /* --- lock-delay --- */
 
-static uint64_t delay_until(const struct sm *sm, struct rk_bytes key)
+uint64_t sm_lock_delay_end_ms(const struct sm *sm, struct rk_bytes key)
 {
     const struct omap_item *item = omap_find(sm->delays.root, key);
     struct omap_entry entry = {.flags = 0};
@@ -187,7 +209,7 @@ static uint64_t delay_until(const struct sm *sm, struct rk_bytes key)
 
 static void delay_forget(struct sm *sm, struct rk_bytes key)
 {
-    const uint64_t until_ms = delay_until(sm, key);
+    const uint64_t until_ms = sm_lock_delay_end_ms(sm, key);
 
     if (until_ms > 0) {
         sm_deadline_remove(
@@ -228,13 +250,17 @@ enum sm_reason sm_lock_check(struct sm *sm, const struct sm_place *place, const 
     if (!sm_session_exists(sm, &op->session)) {
         return SM_SESSION_UNKNOWN;
     }
-    if (holder != NULL) {
-        return rk_uuid_equal(holder, &op->session) ? SM_DONE : SM_LOCK_HELD;
+    if (holder != NULL && !rk_uuid_equal(holder, &op->session)) {
+        sm_queue_refused(sm, op->key);
+        return SM_LOCK_HELD;
     }
-    if (delay_until(sm, op->key) > place->time_ms) {
+    if (holder != NULL) {
+        return SM_DONE;
+    }
+    if (sm_lock_delay_end_ms(sm, op->key) > place->time_ms) {
         return SM_LOCK_DELAYED;
     }
-    return has_too_many(sm, &op->session, taken) ? SM_TOO_MANY_LOCKS : SM_DONE;
+    return sm_lock_has_too_many(sm, &op->session, taken) ? SM_TOO_MANY_LOCKS : SM_DONE;
 }
 
 static bool op_changes(const struct sm_kv_op *op, const struct omap_entry *old)
@@ -253,6 +279,7 @@ void sm_lock_take(struct sm *sm, const struct sm_place *place, const struct sm_k
 
     (void)sm_kv_find(sm, op->key, &old);
     ret->modify_index = old.modify_index;
+    sm_queue_acquired(sm, op->key, &op->session);
     if (is_held && !op_changes(op, &old) && sm_ttl_of(sm, op->key) == 0) {
         return;
     }
@@ -280,7 +307,7 @@ void sm_lock_give_back(struct sm *sm, const struct sm_place *place, const struct
 
     RK_ASSERT(exists); /* what is locked is there */
     sm_versions_record(sm, &old, SM_WRITE_LOCK);
-    sm_lock_drop(sm, op->key);
+    sm_lock_drop(sm, op->key, false);
     sm_kv_store(
         sm, place->index,
         &(struct omap_entry){
@@ -290,19 +317,22 @@ void sm_lock_give_back(struct sm *sm, const struct sm_place *place, const struct
     ret->modify_index = place->index;
 }
 
-static void let_go(struct sm *sm, raft_index index, struct rk_bytes key, bool deletes_keys)
+static void let_go(struct sm *sm, raft_index index, struct rk_bytes key, bool is_forced)
 {
     struct omap_entry old;
     const bool exists = sm_kv_find(sm, key, &old);
 
     RK_ASSERT(exists);
-    if (deletes_keys) {
-        sm_kv_remove(sm, index, key);
-    } else {
-        sm_versions_record(sm, &old,
-                           sm_ttl_of(sm, key) > 0 ? SM_WRITE_LOCK | SM_WRITE_TTL : SM_WRITE_LOCK);
-        (void)omap_delete(&sm->locks, key);
-        sm_kv_store(sm, index, &old, &old);
+    sm_versions_record(sm, &old,
+                       sm_ttl_of(sm, key) > 0 ? SM_WRITE_LOCK | SM_WRITE_TTL : SM_WRITE_LOCK);
+    sm_lock_drop(sm, key, is_forced);
+    sm_kv_store(sm, index, &old, &old);
+}
+
+void sm_lock_let_go(struct sm *sm, raft_index index, struct rk_bytes key)
+{
+    if (omap_find(sm->locks.root, key) != NULL) {
+        let_go(sm, index, key, false);
     }
 }
 
@@ -311,10 +341,12 @@ void sm_lock_drop_all(struct sm *sm, raft_index index, const struct rk_uuid *id,
 {
     held_tidy(sm, id);
     for (struct omap_place at = held_first(sm, id); held_is_of(&at, id); at = held_first(sm, id)) {
-        struct held_key name;
         const struct rk_bytes key = held_key_of(at.item);
-        (void)omap_delete(&sm->held, held_make(&name, id, key));
-        let_go(sm, index, key, deletes_keys);
+        if (deletes_keys) {
+            sm_kv_remove(sm, index, key);
+        } else {
+            let_go(sm, index, key, true);
+        }
         if (delay_until_ms > 0) {
             delay_set(sm, index, key, delay_until_ms);
         }
@@ -326,7 +358,7 @@ void sm_lock_follow(struct sm *sm, const struct omap_entry *lock)
     struct rk_uuid id;
 
     memcpy(id.bytes, lock->value.data, RK_UUID_SIZE);
-    held_add(sm, &id, lock->key);
+    held_add(sm, &id, lock->key, lock->create_index, 0);
 }
 
 void sm_lock_rebuild(struct sm *sm)

@@ -86,6 +86,15 @@ void sm_session_set_overdue(struct sm *sm, const struct rk_uuid *id)
     }
 }
 
+uint64_t sm_session_delay_ms(const struct sm *sm, const struct rk_uuid *id)
+{
+    struct omap_entry entry;
+
+    return sm_session_find(sm, id, &entry)
+               ? (record_of(&entry).lock_delay_ns + NS_PER_MS - 1) / NS_PER_MS
+               : 0;
+}
+
 void sm_session_end(struct sm *sm, const struct sm_place *place, const struct rk_uuid *id)
 {
     struct omap_entry entry;
@@ -94,8 +103,9 @@ void sm_session_end(struct sm *sm, const struct sm_place *place, const struct rk
         return;
     }
     const struct session_record record = record_of(&entry);
-    const uint64_t delay_ms = (record.lock_delay_ns + NS_PER_MS - 1) / NS_PER_MS;
+    const uint64_t delay_ms = sm_session_delay_ms(sm, id);
 
+    sm_queue_end_session(sm, id);
     sm_lock_drop_all(sm, place->index, id, record.behavior == SESSION_DELETE,
                      delay_ms > 0 ? sm_time_add(place->time_ms, delay_ms) : 0);
     deadline_set(sm, id, entry.flags, 0);

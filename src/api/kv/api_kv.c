@@ -11,6 +11,7 @@
 #include "api/kv/kv_derived.h"
 #include "api/kv/kv_etag.h"
 #include "api/kv/kv_patch.h"
+#include "api/kv/kv_queue.h"
 #include "api/kv/kv_scope.h"
 #include "api/propose.h"
 #include "api/read_options.h"
@@ -141,6 +142,11 @@ static enum api_action rename_begin(struct api_call *call, struct http_response 
                              response);
 }
 
+static bool is_queued(const struct api_parameters *given)
+{
+    return given->queue_ns > 0 && given->acquire != NULL;
+}
+
 static enum api_action put_begin(struct api_call *call, const struct node_view *node,
                                  struct http_response *response)
 {
@@ -150,6 +156,9 @@ static enum api_action put_begin(struct api_call *call, const struct node_view *
     if ((given->given & (PARAMETER(rename) | PARAMETER(acquire) | PARAMETER(release))) != 0 &&
         !conditions_refuse_all(call, response)) {
         return API_RESPOND;
+    }
+    if ((given->given & PARAMETER(queue_ns)) != 0 && given->acquire == NULL) {
+        warning_add(call, "?queue is ignored without ?acquire");
     }
     if (given->rename.size > 0) {
         return rename_begin(call, response);
@@ -192,9 +201,20 @@ static enum api_action put_begin(struct api_call *call, const struct node_view *
         return kv_derived_put(call, node, &command, response);
     }
     const size_t bytes_size = (size_t)command.put.key.size + command.put.value.size;
-    return lock_take(call, &command, response)
-               ? validator_propose(call, &command, bytes_size, response)
-               : API_RESPOND;
+    if (!lock_take(call, &command, response)) {
+        return API_RESPOND;
+    }
+    return is_queued(given) ? kv_queue_begin(call, &command, response)
+                            : validator_propose(call, &command, bytes_size, response);
+}
+
+/* An older server ignores ?queue on a key, and would replace the value. It refuses this route instead. */
+static enum api_action queue_begin(struct api_call *call, const struct node_view *node,
+                                   struct http_response *response)
+{
+    return is_queued(&call->parameters)
+               ? put_begin(call, node, response)
+               : answer_text(response, 400, "This endpoint needs ?acquire and ?queue");
 }
 
 static enum api_action patch_begin(struct api_call *call, const struct node_view *node,
@@ -271,6 +291,11 @@ static bool lock_fault(const struct api_call *call, const struct sm_result *resu
         answer_text(response, 500, "the session holds too many keys");
         return true;
     }
+    if (result->reason == SM_QUEUE_FULL) {
+        answer_text(response, HTTP_STATUS_TOO_MANY_REQUESTS, "Too many sessions wait for locks");
+        http_response_header_static(response, "Retry-After", "1");
+        return true;
+    }
     return false;
 }
 
@@ -308,6 +333,9 @@ static void write_finish(struct api_call *call, const struct sm_result *result,
         char etag[KV_ETAG_SIZE];
         kv_etag_format(result->modify_index, call->written_hash, etag);
         http_response_header(response, "ETag", etag);
+    }
+    if (call->queueing == API_QUEUE_UNAVAILABLE) {
+        http_response_header_static(response, "X-Raftkv-Queue", "unavailable");
     }
     if (result->fence > 0) {
         http_response_header_u64(response, "X-Raftkv-Fence", result->fence);
@@ -497,11 +525,24 @@ const struct api_route kv_routes[] = {
      .rest_is_key = true,
      .rest_missing = key_missing,
      .parameters = PARAMETERS_READ | PARAMETER(flags) | PARAMETER(cas) | PARAMETER(acquire) |
-                   PARAMETER(release) | PARAMETER(ttl_ns) | PARAMETER(rename),
+                   PARAMETER(release) | PARAMETER(ttl_ns) | PARAMETER(rename) | PARAMETER(queue_ns),
      .has_raw_body = true,
      .takes_message = true,
      .takes_conditions = true,
      .begin = put_begin,
+     .finish_write = write_finish},
+    {.method = HTTP_PUT,
+     .path = "/v1/locks/",
+     .needs = NEEDS_TO_WRITE(KEY),
+     .body_limit = BODY_OF_VALUE,
+     .rest = "key",
+     .rest_is_key = true,
+     .rest_missing = key_missing,
+     .parameters = PARAMETERS_LOCAL | PARAMETER(pretty) | PARAMETER(flags) | PARAMETER(acquire) |
+                   PARAMETER(queue_ns),
+     .has_raw_body = true,
+     .takes_message = true,
+     .begin = queue_begin,
      .finish_write = write_finish},
     {.method = HTTP_PATCH,
      .path = "/v1/kv/",

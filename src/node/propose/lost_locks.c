@@ -106,6 +106,15 @@ static bool is_delayed(const struct lost_locks *lost, const struct sm *sm, uint6
                : now_ms < lost->all_until_ms && !rk_uuid_equal(&holder, &op->session);
 }
 
+/* A hand-over does not pass the leader, so a delayed key gets no waiter either. */
+static bool is_queue_delayed(const struct lost_locks *lost, const struct sm *sm, uint64_t now_ms,
+                             const struct sm_command_queue *join)
+{
+    return is_delayed(
+        lost, sm, now_ms,
+        &(struct sm_kv_op){.verb = SM_KV_LOCK, .key = join->key, .session = join->session});
+}
+
 bool lost_locks_refuse(const struct lost_locks *lost, const struct sm *sm, uint64_t now_ms,
                        struct rk_bytes command, struct sm_result *ret)
 {
@@ -119,6 +128,10 @@ bool lost_locks_refuse(const struct lost_locks *lost, const struct sm *sm, uint6
         return lost_locks_refuse(lost, sm, now_ms, decoded.once.command, ret);
     }
     if (decoded.type == SM_COMMAND_KV_OP && is_delayed(lost, sm, now_ms, &decoded.op)) {
+        ret->reason = SM_LOCK_DELAYED;
+    }
+    if (decoded.type == SM_COMMAND_QUEUE_JOIN &&
+        is_queue_delayed(lost, sm, now_ms, &decoded.queue)) {
         ret->reason = SM_LOCK_DELAYED;
     }
     const bool is_txn = decoded.type == SM_COMMAND_TXN || decoded.type == SM_COMMAND_TXN_REGISTRY ||

@@ -139,6 +139,7 @@ void sm_kv_apply_delete_prefix(struct sm *sm, raft_index index,
     sm_tell_removing_prefix(sm, index, command->prefix);
     sm_apps_removing_prefix(&sm->apps, index, sm->kv.root, command->prefix);
     if (omap_delete_prefix(&sm->kv, command->prefix) > 0) {
+        sm_queue_deleting_prefix(sm, command->prefix);
         (void)omap_delete_prefix(&sm->locks, command->prefix);
         sm_ttl_drop_prefix(sm, command->prefix);
         sm_tombstones_add_prefix(&sm->tombstones, command->prefix, index);

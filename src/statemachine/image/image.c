@@ -15,6 +15,7 @@
  *   SM_IMAGE_SCHEMAS: a table of prefixes and their schemas; flags are an enum sm_schema_format
  *   SM_IMAGE_VERSIONS_STATE and the two tables after it, once the key history is configured: versions/rows.h
  *   SM_IMAGE_APPS: a table; apps/rows.h describes its rows
+ *   SM_IMAGE_QUEUES: a table; queue_rows.h describes its rows
  *
  *   SM_IMAGE_FEATURE_LEVEL, unless it is the first one
  *     0  u32 level

@@ -125,7 +125,7 @@ static bool is_within_limits(const struct sm_image_reader *reader,
         return state->is_configured &&
                entry->modify_index <= versions_position(state, reader->last_applied);
     }
-    return entry->key.size <= RK_KEY_SIZE_MAX &&
+    return entry->key.size <= RK_KEY_SIZE_MAX + (table->type == SM_IMAGE_QUEUES ? 1U : 0U) &&
            (entry->value.size <= RK_VALUE_SIZE_MAX || table->type == SM_IMAGE_SCHEMAS ||
             table->type == SM_IMAGE_APPS) &&
            entry->modify_index <= reader->last_applied;
@@ -213,9 +213,10 @@ static enum rk_status read_record(struct sm_image_reader *reader, uint8_t type,
         return RK_CORRUPT;
     }
     /* Reject tables above the backup's declared feature level, which older members could not read. */
-    if (reader->totals != NULL && type > SM_IMAGE_REGISTRY &&
-        reader->sm->feature_level <
-            (type == SM_IMAGE_APPS ? (uint32_t)SM_APPS_LEVEL : (uint32_t)SM_VERSIONS_LEVEL)) {
+    const uint32_t level = type == SM_IMAGE_QUEUES ? SM_QUEUES_LEVEL
+                           : type == SM_IMAGE_APPS ? SM_APPS_LEVEL
+                                                   : SM_VERSIONS_LEVEL;
+    if (reader->totals != NULL && type > SM_IMAGE_REGISTRY && reader->sm->feature_level < level) {
         return RK_CORRUPT;
     }
     if (table->read != NULL) {
@@ -280,6 +281,7 @@ enum rk_status sm_image_finish(struct sm_image_reader *reader, struct sm **ret)
     sm_catalog_rebuild(reader->sm);
     registry_rebuild(&reader->sm->registry);
     sm_deadline_rebuild(reader->sm);
+    sm_queue_rebuild(reader->sm);
     const struct sm_root root = sm_publish(reader->sm);
     if (sm_digest(&root) != reader->digest) {
         return RK_CORRUPT;

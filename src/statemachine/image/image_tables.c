@@ -4,6 +4,7 @@
 #include "statemachine/catalog.h"
 #include "statemachine/feature.h"
 #include "statemachine/once.h"
+#include "statemachine/queue_rows.h"
 #include "statemachine/schemas.h"
 #include "statemachine/versions/rows.h"
 
@@ -172,6 +173,10 @@ const struct sm_image_table sm_image_tables[IMAGE_TABLES_COUNT] = {
      .root_offset = offsetof(struct sm_root, apps.rows),
      .map_offset = offsetof(struct sm, apps.rows),
      .is_legal = sm_apps_row_is_legal},
+    {.type = SM_IMAGE_QUEUES,
+     .root_offset = offsetof(struct sm_root, queues),
+     .map_offset = offsetof(struct sm, queues),
+     .is_legal = queue_row_is_legal},
 };
 
 const struct omap_node *sm_image_table_root(const struct sm_image_table *table,

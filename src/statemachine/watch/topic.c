@@ -1,6 +1,7 @@
 #include <stddef.h>
 
 #include "base/assert.h"
+#include "omap/omap.h"
 #include "statemachine/apps/apps.h"
 #include "statemachine/lookup.h"
 #include "statemachine/query.h"
@@ -81,6 +82,18 @@ static struct sm_topic_state lookup_state(const struct sm_root *root, const stru
     return state;
 }
 
+/* The index is 0 unless the session holds the lock, or did until the key's prefix was deleted. */
+static struct sm_topic_state acquired_state(const struct sm_root *root, struct rk_bytes name)
+{
+    const struct omap_item *item = omap_find(root->held, name);
+    struct omap_entry entry = {.modify_index = 0};
+
+    if (item != NULL) {
+        omap_item_read(item, &entry);
+    }
+    return (struct sm_topic_state){.index = entry.modify_index};
+}
+
 struct sm_topic_state sm_topic_state(const struct sm_root *root, const struct sm_topic *topic)
 {
     struct sm_topic_state state = {.index = 0};
@@ -100,6 +113,9 @@ struct sm_topic_state sm_topic_state(const struct sm_root *root, const struct sm
             .index = sm_kv_index_of_key(root, topic->key),
             .is_absent = is_key_absent(root, topic->key),
         };
+    }
+    if (topic->kind == SM_TOPIC_ACQUIRED) {
+        return acquired_state(root, topic->key);
     }
     if (topic->kind >= SM_TOPIC_SESSIONS) {
         return (struct sm_topic_state){.index = table_index(root, topic->kind)};

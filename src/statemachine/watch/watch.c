@@ -350,6 +350,26 @@ static void touch_apps(struct sm_watch_set *set, const struct sm_root *root, raf
     }
 }
 
+static void visit_acquired(void *context, const struct omap_item *item)
+{
+    struct sm_watch_set *set = context;
+    struct watch_leaf *leaf = watch_tree_find(&set->trees[SM_TOPIC_ACQUIRED], omap_item_key(item));
+
+    if (leaf != NULL) {
+        touch(set, leaf);
+    }
+}
+
+static void touch_acquired(struct sm_watch_set *set, const struct sm_root *root, raft_index after)
+{
+    struct omap_changes changes = {
+        .after = after, .budget = CHANGES_MAX, .visit = visit_acquired, .context = set};
+
+    if (!omap_visit_changes(root->held, &changes)) {
+        touch_kind(set, SM_TOPIC_ACQUIRED);
+    }
+}
+
 void sm_watch_advance(struct sm_watch_set *set, const struct sm_root *root)
 {
     const struct sm_root before = set->root;
@@ -374,6 +394,9 @@ void sm_watch_advance(struct sm_watch_set *set, const struct sm_root *root)
     }
     if (root->apps.rows != before.apps.rows) {
         touch_apps(set, root, before.last_applied);
+    }
+    if (root->held != before.held) {
+        touch_acquired(set, root, before.last_applied);
     }
     if (root->kv_index == before.kv_index) {
         return;
