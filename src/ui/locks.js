@@ -1,19 +1,17 @@
-// The Locks section: locks and the sessions that hold them.
+// The Locks section: locks, and the sessions that hold them or wait for them.
 import { noneText, readJson, write } from './api.js';
 import { ask, report } from './dialog.js';
-import { button, div, fill, h, heading, span } from './dom.js';
-import { count, matches, number, timeNow, visible } from './format.js';
+import { button, div, fill, h, heading, span, state } from './dom.js';
+import { count, dateTime, duration, matches, number, visible } from './format.js';
 import { Table } from './table.js';
 import { keyLink, searchBox } from './url.js';
 
 // Any write may have moved a lock; long lists are read again less often.
 const REREAD_MS_PER_ROW = 2;
+const WAITERS_SHOWN_MAX = 10;
 
-/** @typedef {HeldLock & {holder: string, node: string, since: string}} LockRow */
+/** @typedef {ListedLock & {node: string}} LockRow */
 /** @typedef {Session & {held: number}} SessionRow */
-
-/** @param {HeldLock} lock */
-const idOf = (lock) => `${lock.AcquireIndex} ${lock.Key}`;
 
 /** @param {SessionRow} session */
 async function end(session) {
@@ -25,11 +23,19 @@ async function end(session) {
   }
 }
 
+/** @param {Partial<Claimant>} claimant */
+const nameOf = ({ Session = '', SessionName = '' }) => span('', visible(SessionName), ' ', span('mono muted', Session.slice(0, 8)));
+
 /** @param {LockRow} lock */
 function lockCells(lock) {
-  return [h('a', { class: 'mono', href: keyLink(lock.Key) }, visible(lock.Key)),
-    span('', visible(lock.holder), ' ', span('mono muted', lock.Session.slice(0, 8))), visible(lock.node),
-    span('', `index ${number(lock.AcquireIndex)}`, span('muted', ` ${lock.since}`))];
+  const { Key, Session, Since, DelayMs, Waiters = [] } = lock;
+  const more = Waiters.length - WAITERS_SHOWN_MAX;
+  return [h('a', { class: 'mono', href: keyLink(Key) }, visible(Key)),
+    div('', Session && div('', nameOf(lock)),
+      DelayMs ? state('warn', `Lock delay, ${duration(DelayMs + 999)} left`) : !Session && span('muted', 'Nobody')),
+    visible(lock.node), Since && dateTime(Since),
+    Waiters.length > 0 && div('', h('ol', {}, ...Waiters.slice(0, WAITERS_SHOWN_MAX).map((one) => h('li', {}, nameOf(one)))),
+      more > 0 && span('muted', `and ${number(more)} more`))];
 }
 
 /** @param {SessionRow} session */
@@ -51,7 +57,7 @@ export class Locks {
     this.summary = span('muted');
     this.search = searchBox('Find by key, session or node', () => this.show());
     /** @type {Table<LockRow>} */
-    this.lockTable = new Table('locks', ['Key', 'Held by', 'Node', 'Since'], idOf, lockCells);
+    this.lockTable = new Table('locks', ['Key', 'Held by', 'Node', 'Since', 'Waiting'], ({ Key }) => Key, lockCells);
     this.sessionTable = new Table('sessions', ['Session', 'ID', 'Node', 'TTL', 'Locks', 'Actions'],
       (session) => session.ID, sessionCells);
     this.element = div('', heading('Locks and sessions', this.summary, this.search),
@@ -72,35 +78,32 @@ export class Locks {
       return;
     }
     if (this.isOutdated) {
-      this.take(...await Promise.all([readJson('locks'), readJson('session/list')]));
-      this.isOutdated = false;
+      this.take(...await Promise.all([readJson('locks?unheld'), readJson('session/list')]));
+      this.isOutdated = this.locks.some((lock) => lock.DelayMs); // it runs out without a write
       this.rereadAt = Date.now() + (this.locks.length + this.sessions.length) * REREAD_MS_PER_ROW;
       this.show();
     }
     this.refreshedAt = Date.now();
   }
 
-  /**
-   * A lock has an index but no timestamp, so the time is known only if it was acquired while the page was open.
-   * @param {HeldLock[]} locks @param {Session[]} sessions
-   */
+  /** @param {ListedLock[]} locks @param {Session[]} sessions */
   take(locks, sessions) {
-    const now = `${Date.now() - this.refreshedAt < 5000 ? 'about' : 'before'} ${timeNow()}`;
-    const known = new Map(this.locks.map((lock) => [idOf(lock), lock.since]));
     const holders = new Map(sessions.map((session) => [session.ID, { ...session, held: 0 }]));
     this.locks = locks.map((lock) => {
-      const holder = holders.get(lock.Session) || { Name: '', Node: '', held: 0 };
+      const holder = holders.get(lock.Session || '') || { Node: '', held: 0 };
       holder.held++;
-      return { ...lock, holder: holder.Name, node: holder.Node, since: known.get(idOf(lock)) || now };
+      return { ...lock, node: holder.Node };
     });
     this.sessions = [...holders.values()].sort((a, b) => a.CreateIndex - b.CreateIndex);
   }
 
   show() {
     const query = this.search.value;
-    const locks = this.locks.filter((lock) => matches(query, [lock.Key, lock.Session, lock.holder, lock.node]));
-    const holders = new Set(locks.map((lock) => lock.Session));
-    const sessions = this.sessions.filter(({ ID, Name, Node }) => holders.has(ID) || matches(query, [ID, Name, Node]));
+    const claimants = (/** @type {LockRow} */ lock) =>
+      [lock, ...lock.Waiters || []].flatMap(({ Session = '', SessionName = '' }) => [Session, SessionName]);
+    const locks = this.locks.filter((lock) => matches(query, [lock.Key, lock.node, ...claimants(lock)]));
+    const related = new Set(locks.flatMap(claimants));
+    const sessions = this.sessions.filter(({ ID, Name, Node }) => related.has(ID) || matches(query, [ID, Name, Node]));
     fill(this.summary, `${count(locks.length, 'lock')}, ${count(sessions.length, 'session')}`);
     this.lockTable.show(locks, query ? 'No lock matches.' : noneText('No key is locked.', 'locks', 'locks'));
     this.sessionTable.show(sessions, query ? 'No session matches.' : noneText('There are no sessions.', 'sessions', 'session/list'));

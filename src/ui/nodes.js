@@ -12,12 +12,11 @@ import { linkTo, parameter, searchBox } from './url.js';
 const COLUMNS = ['Node', 'Node health', 'Address', 'Instances', 'Meta', 'Actions', 'Output'];
 const NODE_CHECKS = `health/state/any?filter=${encodeURIComponent('ServiceID == ""')}`;
 
-/** @typedef {{name: string, address: string, labels: string[], Checks: Check[], counts: number[]}} NodeRow */
+/** @typedef {{name: string, isMember: boolean, address: string, labels: string[], Checks: Check[], counts: number[]}} NodeRow */
 
 /** @param {NodeRow} row */
 function cellsOf(row) {
-  const { name, address, labels, Checks, counts } = row;
-  const isMember = Checks.some((check) => check.CheckID === 'serfHealth');
+  const { name, isMember, address, labels, Checks, counts } = row;
   return [span('', h('a', { class: 'title', href: linkTo('nodes', { node: name }) }, visible(name)),
     isMember && span('muted', ' member')), healthLabel(row), copyButton(address),
   counts.some(Boolean) ? healthCounts(counts) : span('muted', partialPaths.has('health/instances') ? 'None visible' : 'None'), tags(labels),
@@ -74,8 +73,9 @@ export class Nodes {
     const [nodes, checks, instances] = await Promise.all([readJson('catalog/nodes'), readJson(NODE_CHECKS), readInstances()]);
     const checksByNode = groupBy(checks, (check) => check.Node);
     this.instances = groupBy(instances, ({ Node }) => Node.Node);
-    this.rows = nodes.map(({ Node: name, Address, Meta }) => ({ name, address: Address, labels: metaLabels(Meta),
-      Checks: checksByNode.get(name) || [], counts: countStates(this.instances.get(name) || []) })).sort(worstFirst);
+    // Only a member has a decimal ID. Other nodes have a UUID or none.
+    this.rows = nodes.map(({ ID, Node: name, Address, Meta }) => ({ name, isMember: /^\d+$/.test(ID), address: Address,
+      labels: metaLabels(Meta), Checks: checksByNode.get(name) || [], counts: countStates(this.instances.get(name) || []) })).sort(worstFirst);
     this.show();
     return nodes.length + instances.length;
   }

@@ -15,7 +15,7 @@ interface Member {
   match_index?: number; last_index?: number;
 }
 
-interface CatalogNode { Node: string; Address: string; Meta: Record<string, string> | null }
+interface CatalogNode { ID: string; Node: string; Address: string; Meta: Record<string, string> | null }
 interface Check { Node: string; CheckID: string; ServiceName: string; Name: string; Status: string; Output: string; Notes: string }
 
 interface Instance {
@@ -34,7 +34,8 @@ interface Listed extends Entry { Key: string; KeyBytes?: string; Value: string }
 /** A key that differs between two folders. `Key` is in the target. With an obstacle, it cannot be selected. */
 interface Difference { name: string; sourceKey: string; Key: string; Action: string; source: Listed | null; target: Listed | null; obstacle: string }
 interface Session { ID: string; Name: string; Node: string; TTL: string; Behavior: string; CreateIndex: number }
-interface HeldLock { Key: string; Session: string; AcquireIndex: number }
+interface Claimant { Session: string; SessionName?: string }
+interface ListedLock extends Partial<Claimant> { Key: string; AcquireIndex?: number; Since?: string; Waiters?: Claimant[]; DelayMs?: number }
 
 interface Attribution { Time: string | null; Author: { AccessorID: string; Description: string; Address: string } | null; Message: string }
 

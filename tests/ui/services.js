@@ -94,6 +94,21 @@ exports['a node shows its own checks, enters maintenance and is removed'] = asyn
   assert.deepStrictEqual(await node.get('catalog/service/pump'), []);
 };
 
+exports['a machine that runs a service is no member, and can be removed'] = async ({ page, node }) => {
+  const Node = 'barn';
+  await node.put('catalog/register', { Node, Address: '192.0.2.1', Service: { Service: 'hay' },
+    Check: { CheckID: 'serfHealth', Name: 'Serf', Status: 'passing' } });
+  await page.open(node, `nodes?q=${node.name}`);
+  await page.sees('.nodes tr:only-child', 'member');
+  await page.misses('button', 'Remove');
+  await page.open(node, `nodes?q=${Node}`);
+  await page.sees('.nodes tr:only-child', Node);
+  await page.misses('.nodes td', 'member');
+  await page.click('button', 'Remove');
+  await page.click('dialog button', 'Remove');
+  await page.sees('.foot', 'No node matches');
+};
+
 exports['the Overview names a dead service, also if only its node has failed'] = async ({ page, node }) => {
   await node.register('first', { ID: 'dying-1', Service: 'dying' });
   await node.register('second', { ID: 'dying-2', Service: 'dying' });
