@@ -349,15 +349,6 @@ static void queued_advance(struct relay *relay, uint64_t now_ms)
     }
 }
 
-/* An attempt that the proxy has left can reach the leader late, and take the place over. The newer one then ends early, without
- * the lock. A member without a queue also responds early, so the proxy asks again at most once for each attempt that it left. */
-static bool is_displaced(const struct relay *relay, const struct proxy_answer *answer)
-{
-    return relay->displaced_count < relay->left_count && answer->status == HTTP_STATUS_OK &&
-           proxy_answer_number(answer, "X-Raftkv-Fence") == 0 &&
-           rk_monotonic_ms() + PROXY_TICK_MS < relay->began_ms + relay->request.wait_ms;
-}
-
 /* Whether another member might answer better. As in transfer.c, a long Retry-After reports an overload, to which further
  * attempts would add. /v1/agent/health reports the state of a check with 429 and 503, but without that header. */
 static bool is_member_failure(const struct relay *relay, const struct proxy_answer *answer)
@@ -458,9 +449,6 @@ static void on_done(void *context, CURLcode code)
             relay->is_degraded = true;
             relay->failed_members = 0;
         }
-    } else if (is_displaced(relay, answer)) {
-        relay->displaced_count++;
-        relay->failed_members = 0;
     } else if (begins_again(relay, answer)) {
         relay->may_be_applied = false;
         relay->failed_members = 0;

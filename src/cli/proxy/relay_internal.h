@@ -38,7 +38,6 @@ struct relay {
     /* Of a queued acquire. Closing a connection would end the place, so attempts that the proxy has left stay open. */
     struct proxy_fetch *lingering[PROXY_LINGERING_MAX]; /* a ring; NULL in unused slots */
     uint32_t left_count;                                /* all such attempts */
-    uint32_t displaced_count; /* repetitions because one of them may have taken the place over */
 
     /* Of an ordinary write. */
     TAILQ_ENTRY(relay) order;
