@@ -4,12 +4,9 @@ const { until } = require('./wait');
 
 exports['a lock shows its holder, whose session ends only after a yes'] = async ({ page, node }) => {
   const id = await node.lock('cron/backup', 'archiver');
-  const [{ ModifyIndex }] = await node.get('kv/cron/backup');
-  await node.put('kv/cron/backup', 'written later');
   await page.open(node, 'locks');
   await page.type('input', 'cron/');
   await page.sees('.locks tr:only-child', 'archiver');
-  await page.sees('.locks td', `index ${ModifyIndex} `);
   await page.click('button', 'End session');
   await page.press('Enter');
   await page.misses('dialog');
@@ -18,6 +15,27 @@ exports['a lock shows its holder, whose session ends only after a yes'] = async 
   await page.press('Tab', 'Enter');
   await page.misses('td', 'archiver');
   assert.deepStrictEqual(await node.get(`session/info/${id}`), []);
+};
+
+exports['a lock shows its time, its waiters in order and its delay'] = async ({ page, node }) => {
+  const holder = await node.lock('queued/job', 'first');
+  const [{ Since }] = await node.get('locks?prefix=queued/');
+  const leave = new AbortController();
+  for (const [at, Name] of ['zeta', 'alpha'].entries()) {
+    const { ID } = await node.put('session/create', { Name, TTL: '1h', NodeChecks: [] });
+    node.fetch(`/v1/locks/queued/job?acquire=${ID}&queue=5m`, { method: 'PUT', signal: leave.signal }).catch(() => {});
+    await until(`${Name} waits`, async () => ((await node.get('locks?prefix=queued/'))[0].Waiters || [])[at]);
+  }
+  await page.open(node, 'locks?q=alpha');
+  await page.sees('.locks tr:only-child', 'first');
+  assert.deepStrictEqual((await page.texts('.locks li')).map((text) => text.split(' ')[0]), ['zeta', 'alpha']);
+  await page.sees('.locks td[data-label=Since]', new Date(Since).toTimeString().slice(0, 8));
+  await page.portray('waiters');
+  await node.put(`session/destroy/${holder}`);
+  await page.sees('.locks td', 'Lock delay');
+  await page.misses('.locks td', 'first');
+  await page.screenshot('lock-delay');
+  leave.abort();
 };
 
 exports['a hidden watch lets go of its stream, and then misses nothing'] = async ({ page, browser, node }) => {
