@@ -16,7 +16,7 @@ OPEN = (r"GET /(|ui/|openapi.yaml|healthz|readyz|v1/agent/version|v1/catalog/dat
 FIXED = {"GET /v1/history/config": "operator:read", "PUT /v1/history/config": "operator:write",
          "GET /v1/history/revert/": "key:read", "(PUT|DELETE) /v1/history/(revert|kv)/": "key:write",
          r"\w+ /v1/snapshot.*": "acl:write", r"(PUT|DELETE) /v1/acl/(token|policy|role).*": "acl:write",
-         "PUT /v1/acl/config": "acl:write",
+         "PUT /v1/acl/config": "acl:write", "PUT /v1/locks/": "key:write",
          r"GET /v1/acl/(config|tokens|token/|polic.*|role.*)": "acl:read",
          r"GET /(v1/operator/.*|v1/cluster/.*|.*metrics)": "operator:read",
          "GET /v1/status/(clients|findings|log|settings)": "operator:read",
@@ -148,6 +148,8 @@ def faults_of(rests, method, path, rest, scope, resource, level):
     if route == "GET /v1/apps/hotfix":
         target += "&key=the-key/a"
         tokens["least"] = token_with(None, app="write", key="read")
+    if route == "PUT /v1/locks/":
+        target += f"&acquire={rests['session']}&queue=1ms"
     if path.endswith("logout"):  # it needs a secret
         del tokens["anonymous"]
     for kind, token in tokens.items():

@@ -71,7 +71,7 @@ def keys() -> Iterator[Case]:
                     "kv/busy?history", "kv/busy?history&limit=5", "kv/many/1/1?at=$first",
                     "kv/many/?history&recurse&limit=10", "kv/many/?recurse&at=$first&limit=10",
                     "kv/?keys&separator=/", "history/config", "locks", "schemas", "schema/few/",
-                    "secret-prefixes")
+                    "secret-prefixes", "locks?prefix=few/&unheld")
     for tree in "few/", "many/":
         yield from gets(f"kv/{tree}?recurse", f"kv/{tree}?keys", f"kv/{tree}?recurse&at=$first",
                         f"kv/{tree}?history&recurse", f"history/revert/{tree}?recurse&to=$first")
@@ -85,6 +85,7 @@ def keys() -> Iterator[Case]:
     yield Case("PUT kv/busy", "$n")
     yield Case("PUT kv/expiring?ttl=1h", "$n")
     yield Case("PUT kv/held-$n?acquire=$session")
+    yield Case("PUT locks/free-$n?acquire=$session&queue=1s")
     yield Case("PUT kv/held?release=$session", before=[step("PUT kv/held?acquire=$session")])
     yield Case("PUT kv/from?rename=renamed-$n", before=[step("PUT kv/from", "1")])
     yield Case("PATCH kv/loose.json", {"a": "$n"}, [step("PUT kv/loose.json", "{}")])

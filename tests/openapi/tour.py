@@ -1,5 +1,7 @@
 """Requests for the operations and optional fields that the contract tests and the Consul cases leave out."""
 import base64
+import contextlib
+import http.client
 import json
 import re
 import subprocess
@@ -134,11 +136,22 @@ class Tour:
         self.send("DELETE", "history/kv/shop/a_b")
         self.send("DELETE", "apps/definition/shop")
 
+    def locks(self):
+        holder, waiter = (self.send("PUT", "session/create", {"Name": "job"})["ID"] for _ in range(2))
+        same(self.send("PUT", f"locks/lock?acquire={holder}&queue=1s"), True)
+        same(self.send("PUT", f"kv/lock?acquire={waiter}&queue=10ms"), False)
+        self.send("PUT", f"locks/lock?acquire={waiter}&queue=2h", status=400)
+        self.send("PUT", f"locks/lock?acquire={waiter}&queue=1m", headers={"X-Raftkv-Proxy": "0.8.0"})
+        with contextlib.closing(http.client.HTTPConnection(self.node.client)) as waiting:
+            waiting.request("PUT", f"/v1/locks/lock?acquire={waiter}&queue=1m&token={self.token}")
+            wait_for("the waiter", lambda: "Waiters" in self.send("GET", "locks?prefix=lock")[0])
+            self.send("PUT", f"session/destroy/{holder}")
+            self.get("locks", "locks?unheld")
+
     def catalog(self):
         self.send("PUT", "catalog/register", {"Node": "host", "Address": "127.0.0.1", "Service": {
             "Service": "db", "SocketPath": "/run/db", "Connect": {"Native": True}}})
-        self.send("PUT", f"kv/lock?acquire={self.send('PUT', 'session/create')['ID']}")
-        self.get("health/instances", "catalog/node-services/host", "catalog/node-services/none", "locks",
+        self.get("health/instances", "catalog/node-services/host", "catalog/node-services/none",
                  "catalog/connect/db", "catalog/gateway-services/db", "health/connect/db",
                  "health/ingress/db")
         for status, code in ("passing", 200), ("warning", 429), ("critical", 503):
@@ -226,7 +239,7 @@ class Tour:
     def run(self, paths):
         """`paths` is that section of openapi.yaml."""
         self.unknown_token(paths)
-        for step in (self.settings, self.schemas, self.history, self.apps, self.rollouts, self.catalog,
-                     self.logins, self.single_sign_on, self.secrets, self.restores, self.status,
+        for step in (self.settings, self.schemas, self.history, self.apps, self.rollouts, self.locks,
+                     self.catalog, self.logins, self.single_sign_on, self.secrets, self.restores, self.status,
                      self.members):
             step()

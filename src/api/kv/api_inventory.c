@@ -6,7 +6,11 @@
 #include "api/kv/api_kv.h"
 #include "api/machine_rights.h"
 #include "api/router.h"
+#include "api/timestamp.h"
+#include "base/equal.h"
 #include "base/heap.h"
+#include "base/min.h"
+#include "statemachine/queue.h"
 
 /* -- the locks -- */
 
@@ -14,38 +18,114 @@ struct lock_list {
     struct answer_list list; /* must be first */
     struct sm_root root;
     struct api_access *access;
-    struct sm_held_lock last;
+    uint64_t now_ms; /* cluster time */
+    struct rk_bytes prefix;
+    bool has_unheld;
+    struct rk_bytes last_held; /* the last key with a holder that has been passed */
+    struct omap_cut cut;       /* before the next key; just after the current one */
+
+    /* While the current key's waiters are rendered, one in each step. */
+    bool is_in_key;
+    bool is_begun;    /* its object is open */
+    bool has_waiters; /* the array has begun */
+    raft_index position;
 };
 
-static void lock_render(struct rk_json *json, const struct lock_list *list)
+static void session_render(struct lock_list *list, const struct rk_uuid *id)
 {
-    const struct sm_held_lock *lock = &list->last;
+    struct rk_json *json = &list->list.json;
     struct sm_session session;
-    char id[RK_UUID_TEXT_SIZE];
+    char text[RK_UUID_TEXT_SIZE];
 
-    rk_uuid_format(&lock->session, id);
-    rk_json_object_begin(json);
-    kv_key_render(json, lock->key);
-    rk_json_member_text(json, "Session", id);
-    rk_json_member_u64(json, "AcquireIndex", lock->acquire_index);
-    if (sm_session_get(&list->root, &lock->session, &session) && session.record.name.size > 0 &&
-        machine_rights_show_name(list->access, &list->root, &session, lock->key)) {
+    rk_uuid_format(id, text);
+    rk_json_member_text(json, "Session", text);
+    if (sm_session_get(&list->root, id, &session) && session.record.name.size > 0 &&
+        machine_rights_show_name(list->access, &list->root, &session, list->cut.key)) {
         rk_json_name(json, "SessionName");
         (void)rk_json_bytes(json, session.record.name);
     }
+}
+
+/* `lock` is NULL if the current key has no holder. */
+static void key_begin(struct lock_list *list, const struct sm_held_lock *lock)
+{
+    struct rk_json *json = &list->list.json;
+    const uint64_t delay_end_ms = sm_queue_delay_end_ms(&list->root, list->cut.key);
+
+    rk_json_object_begin(json);
+    kv_key_render(json, list->cut.key);
+    if (lock != NULL) {
+        session_render(list, &lock->session);
+        rk_json_member_u64(json, "AcquireIndex", lock->acquire_index);
+    }
+    if (lock != NULL && lock->acquired_wall_ms != 0) {
+        timestamp_render(json, "Since", lock->acquired_wall_ms);
+    }
+    if (delay_end_ms > list->now_ms) {
+        rk_json_member_u64(json, "DelayMs", delay_end_ms - list->now_ms);
+    }
+    list->is_begun = true;
+}
+
+/* A key without a holder or a delay is begun only once a waiter is found whose place has not lapsed. */
+static void waiter_step(struct lock_list *list)
+{
+    struct rk_json *json = &list->list.json;
+    struct sm_waiter waiter;
+
+    if (!sm_queue_next(&list->root, list->cut.key, list->position, &waiter)) {
+        if (list->has_waiters) {
+            rk_json_array_end(json);
+        }
+        if (list->is_begun) {
+            rk_json_object_end(json);
+        }
+        list->is_in_key = list->is_begun = list->has_waiters = false;
+        return;
+    }
+    list->position = waiter.position;
+    if (waiter.lapse_ms <= list->now_ms) {
+        return;
+    }
+    if (!list->is_begun) {
+        key_begin(list, NULL);
+    }
+    if (!list->has_waiters) {
+        list->has_waiters = true;
+        rk_json_name(json, "Waiters");
+        rk_json_array_begin(json);
+    }
+    rk_json_object_begin(json);
+    session_render(list, &waiter.session);
     rk_json_object_end(json);
 }
 
+/* Merges the keys that have a holder with those that have a queue or a delay. */
 static bool locks_step(struct answer_list *base)
 {
     struct lock_list *list = (struct lock_list *)base;
+    struct sm_held_lock lock = {.acquire_index = 0};
+    struct rk_bytes key = {.size = 0};
 
-    if (!sm_lock_next(&list->root, list->last.key, &list->last)) {
+    if (list->is_in_key) {
+        waiter_step(list);
+        return true;
+    }
+    const bool has_other = list->has_unheld && sm_queue_next_key(&list->root, list->cut, &key);
+    const bool is_held = sm_lock_next(&list->root, list->last_held, &lock) &&
+                         (!has_other || rk_bytes_compare(lock.key, key) <= 0);
+    if (is_held) {
+        key = list->last_held = lock.key;
+    }
+    if (!(is_held || has_other) || !rk_bytes_has_prefix(key, list->prefix)) {
         rk_json_array_end(&base->json);
         return false;
     }
-    if (access_shows(list->access, ACL_KEY, list->last.key)) {
-        lock_render(&base->json, list);
+    list->cut = (struct omap_cut){.key = key, .side = OMAP_AFTER};
+    list->position = 0;
+    list->is_in_key = access_shows(list->access, ACL_KEY, key);
+    if (list->is_in_key && (is_held || sm_queue_delay_end_ms(&list->root, key) > list->now_ms)) {
+        key_begin(list, is_held ? &lock : NULL);
     }
     return true;
 }
@@ -65,6 +145,14 @@ static void locks_finish(struct api_call *call, const struct sm_root *root,
     list->list.free = locks_free;
     list->root = *root;
     list->access = call->access;
+    list->now_ms = rk_max_u64(node->cluster_time_ms, root->time_ms);
+    list->prefix = rk_bytes_of(call->parameters.prefix != NULL ? call->parameters.prefix : "");
+    list->has_unheld = call->parameters.unheld;
+    list->cut = (struct omap_cut){.key = list->prefix, .side = OMAP_BEFORE};
+    const struct omap_item *before = omap_last_before(root->locks, list->cut).item;
+    if (before != NULL) {
+        list->last_held = omap_item_key(before);
+    }
     answer_list_begin(&list->list, call, response);
     rk_json_array_begin(&list->list.json);
     answer_list_finish(&list->list, response, ret_streams);
@@ -120,7 +208,7 @@ const struct api_route inventory_routes[] = {
     {.method = HTTP_GET,
      .path = "/v1/locks",
      .needs = NEEDS_FOR_EACH(KEY),
-     .parameters = PARAMETERS_INVENTORY,
+     .parameters = PARAMETERS_INVENTORY | PARAMETER(prefix) | PARAMETER(unheld),
      .finish_read = locks_finish},
     {.method = HTTP_GET,
      .path = "/v1/health/instances",

@@ -141,6 +141,22 @@ def test_other_writes_pass_and_a_hang_up_ends_the_place() -> None:
         lock.pass_on({"y": staying})
 
 
+def test_the_listing_merges_holders_waiters_and_delays_in_key_order() -> None:
+    with proxied(1) as (node, _, proxy):
+        lock = Lock(node, "x")
+        ended = lock.put("session/create", {"LockDelay": "60s"})["ID"]
+        for key, session in ("0", lock.ids["x"]), ("a/1", ended), ("a/2", lock.ids["x"]), ("b", ended):
+            lock.put(f"kv/{key}?acquire={session}")
+        lock.put(f"session/destroy/{ended}")
+        for query, keys in [
+            ("", "0 a a/2"), ("unheld", "0 a a/1 a/2 b"), ("prefix=a", "a a/2"), ("prefix=b", ""),
+            ("prefix=a/&unheld", "a/1 a/2"), ("prefix=b&unheld", "b"), ("prefix=c&unheld", ""),
+        ]:
+            same([each["Key"] for each in proxy.json(f"/v1/locks?{query}")], keys.split(), query)
+        [delayed] = proxy.json("/v1/locks?prefix=b&unheld")
+        check(sorted(delayed) == ["DelayMs", "Key"] and 0 < delayed["DelayMs"] <= 60000, str(delayed))
+
+
 def test_a_stopping_proxy_ends_the_wait_and_the_place() -> None:
     with proxied(1) as (node, _, proxy):
         lock = Lock(node, "x")
