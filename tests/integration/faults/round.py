@@ -20,6 +20,7 @@ import nemesis
 from harness.cases import Failure
 from harness.proxy import Proxy
 from harness.waiting import wait_for
+from lock_load import LockLoad
 from world import DEADLINE_FACTOR, World, now
 
 CLIENTS = 12
@@ -95,6 +96,7 @@ class Round:
             wait_for("a proxy", proxy.start().is_ready, 10 * self.slow)
         nodes = ",".join(f"http://{proxy.client}" for proxy in self.proxies) or nodes
         seconds = round(nemesis.ROUND_SECONDS) * nemesis.stretch(self.world.sync_us)
+        self.locks = LockLoad(nodes.replace("http://", "").split(","), self.drawn["seed"], seconds)
         command = [self.options["load"], "--nodes", nodes, "--clients", str(CLIENTS),
                    "--seconds", str(seconds), "--seed",
                    str(self.drawn["seed"]), "--out", self.history, "--stale-out", self.stale]
@@ -177,7 +179,8 @@ class Round:
             words = item["Key"].split("/")
             number = (int(words[2]) * 8 + int(words[1]) if words[0] == "r" else
                       int(words[1]) if words[0] == "u" else None)
-            found[number] = (value_of(item), item["ModifyIndex"])
+            if number is not None:
+                found[number] = (value_of(item), item["ModifyIndex"])
         with open(self.history, "r+", encoding="ascii") as file:
             keys = {int(line.split()[1]) for line in file}
             for key in sorted(keys):
@@ -213,6 +216,16 @@ class Round:
                 raise Failure("history: " + (said.stdout.splitlines() or [said.stderr])[0])
         self.drawn["by_witness"] = "witness=yes" in said.stdout
         self.judge_stale()
+        self.judge_locks()
+
+    def judge_locks(self):
+        with open(self.path("locks"), "w", encoding="ascii") as file:
+            file.writelines(line + "\n" for line in self.locks.history())
+        said = subprocess.run([self.options["judge"], "--search", self.path("locks")], capture_output=True,
+                              text=True)
+        if said.returncode != 0:
+            raise Failure("history of the lock: " + (said.stdout.splitlines() or [said.stderr])[0])
+        self.drawn["happened"]["turns at the lock"] = self.locks.check_fences()
 
     def judge_stale(self):
         """A stale read may be old, but somebody must have asked for what it gives, before it ended,
