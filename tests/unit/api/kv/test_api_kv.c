@@ -214,12 +214,12 @@ START_TEST(parameters_of_consul_clients_are_not_taken_for_a_prefix)
 END_TEST
 
 /* Covers those that a recursive delete rejects for other reasons, such as ?cas, which a revert takes. */
-START_TEST(only_three_parameters_of_the_api_resemble_a_prefix)
+START_TEST(only_four_parameters_of_the_api_resemble_a_prefix)
 {
     for (enum api_parameter at = 0; at < API_PARAMETERS_COUNT; at++) {
         ck_assert_msg(field_hints_is_like(rk_bytes_of(parameter_name(at)), field_hints_prefixes) ==
                           (at == API_PARAMETER_keys || at == API_PARAMETER_used_key ||
-                           at == API_PARAMETER_name),
+                           at == API_PARAMETER_name || at == API_PARAMETER_prefix),
                       "%s", parameter_name(at));
     }
 }
@@ -609,7 +609,7 @@ TEST_SUITE(api_kv)
     tcase_add_test(tcase, prefix_in_a_parameter_does_not_empty_the_store);
     tcase_add_loop_test(tcase, parameter_that_resembles_a_prefix_does_not_empty_the_store, 0, 7);
     tcase_add_loop_test(tcase, parameters_of_consul_clients_are_not_taken_for_a_prefix, 0, 5);
-    tcase_add_test(tcase, only_three_parameters_of_the_api_resemble_a_prefix);
+    tcase_add_test(tcase, only_four_parameters_of_the_api_resemble_a_prefix);
     tcase_add_test(tcase, false_recurse_does_not_conflict_with_cas);
     tcase_add_test(tcase, case_18_flags_hold_64_bits_and_fall_back_to_zero);
     tcase_add_test(tcase, case_19_bad_numbers_are_500_with_the_text_of_go);
