@@ -153,6 +153,7 @@ static void lock_take(struct sm *sm, raft_index index, const struct sm_kv_op *op
                                               .create_index = index,
                                               .modify_index = index});
     held_add(sm, &op->session, op->key, index, sm->registry.wall_ms);
+    sm_queue_acquired(sm, op->key, &op->session);
 }
 
 void sm_lock_drop(struct sm *sm, struct rk_bytes key, bool is_forced)
@@ -279,7 +280,9 @@ void sm_lock_take(struct sm *sm, const struct sm_place *place, const struct sm_k
 
     (void)sm_kv_find(sm, op->key, &old);
     ret->modify_index = old.modify_index;
-    sm_queue_acquired(sm, op->key, &op->session);
+    if (is_held) {
+        sm_queue_acquired(sm, op->key, &op->session);
+    }
     if (is_held && !op_changes(op, &old) && sm_ttl_of(sm, op->key) == 0) {
         return;
     }

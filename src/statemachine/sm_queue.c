@@ -35,6 +35,11 @@ static bool next_with(const struct sm *sm, struct rk_bytes prefix, struct omap_e
                           prefix, row);
 }
 
+static uint64_t rows_count(const struct sm *sm, struct rk_bytes prefix)
+{
+    return omap_prefix_total(sm->queues.root, prefix).count;
+}
+
 static void row_put(struct sm *sm, struct omap_entry row)
 {
     row.modify_index = entry_of(sm)->index;
@@ -58,15 +63,27 @@ static void due_move(struct sm *sm, struct queue *queue, uint64_t due_ms)
     }
 }
 
-/* Stores the queue with a new due time, or removes it if it is empty. */
-static void queue_store(struct sm *sm, struct queue *queue, uint64_t due_ms)
+/* An empty queue stays until its lock is free, because two clients that take turns keep it busy too. The number of such queues is
+ * bounded, since the deletion of a prefix visits them. */
+static bool queue_is_needed(const struct sm *sm, const struct queue *queue)
 {
     struct queue_key name;
     struct sm_waiter first;
+
+    return queue_next(sm->queues.root, queue, 0, &first) ||
+           (omap_find(sm->locks.root, queue->key) != NULL &&
+            rows_count(sm, queue_key_begin(&name, QUEUE_ROW_QUEUE, nothing)) <=
+                SM_QUEUE_PLACES_MAX);
+}
+
+/* Stores the queue with a new due time, or removes it. */
+static void queue_store(struct sm *sm, struct queue *queue, uint64_t due_ms)
+{
+    struct queue_key name;
     uint8_t value[QUEUE_VALUE_SIZE];
     const struct rk_bytes key = queue_key_begin(&name, QUEUE_ROW_QUEUE, queue->key);
 
-    if (!queue_next(sm->queues.root, queue, 0, &first)) {
+    if (!queue_is_needed(sm, queue)) {
         due_move(sm, queue, 0);
         (void)omap_delete(&sm->queues, key);
         return;
@@ -117,11 +134,6 @@ static bool place_find(const struct sm *sm, struct rk_bytes key, const struct rk
 {
     return queue_get(sm->queues.root, key, ret_queue) &&
            queue_find(sm->queues.root, ret_queue, session, ret);
-}
-
-static uint64_t rows_count(const struct sm *sm, struct rk_bytes prefix)
-{
-    return omap_prefix_total(sm->queues.root, prefix).count;
 }
 
 /* A missing lease counts as over, so each new owner removes those that are. */

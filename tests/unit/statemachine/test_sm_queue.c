@@ -266,6 +266,16 @@ START_TEST(busy_queue_leaves_a_gap_for_plain_acquires)
     ck_assert_uint_eq(holder("k"), 4);
 }
 
+START_TEST(two_clients_that_take_turns_leave_a_gap_too)
+{
+    join_all("k", "12");
+    release("k", 1);
+    pass(SM_QUEUE_BUSY_MS);
+    join_all("k", "1");
+    release("k", 2);
+    ck_assert_uint_eq(holder("k"), 0);
+}
+
 START_TEST(queues_are_bounded)
 {
     const uint32_t last = SM_QUEUE_LENGTH_MAX + 100;
@@ -437,6 +447,7 @@ START_TEST(random_clients_get_their_turns_in_order)
     for (uint32_t session = 1; session <= SESSIONS; session++) {
         destroy(session);
     }
+    pass(DELAY_MS + SM_QUEUE_WANTED_GAP_MS);
     ck_assert_uint_eq(omap_total(sm_publish(sm).queues).count, 1); /* the owner's lease */
 }
 
@@ -451,6 +462,7 @@ TEST_SUITE(sm_queue)
     tcase_add_loop_test(tcase, hang_up_gives_back_only_a_lock_that_nobody_was_told_of, 0, 4);
     tcase_add_test(tcase, hand_over_skips_the_places_of_an_owner_that_fell_silent);
     tcase_add_loop_test(tcase, busy_queue_leaves_a_gap_for_plain_acquires, 0, 2);
+    tcase_add_test(tcase, two_clients_that_take_turns_leave_a_gap_too);
     tcase_add_test(tcase, queues_are_bounded);
     tcase_add_test(tcase, longest_key_has_a_queue_in_an_image);
     tcase_add_test(tcase, hand_over_wakes_only_the_next_holder);
