@@ -71,7 +71,7 @@ def keys() -> Iterator[Case]:
                     "kv/busy?history", "kv/busy?history&limit=5", "kv/many/1/1?at=$first",
                     "kv/many/?history&recurse&limit=10", "kv/many/?recurse&at=$first&limit=10",
                     "kv/?keys&separator=/", "history/config", "locks", "schemas", "schema/few/",
-                    "secret-prefixes", "locks?prefix=few/&unheld")
+                    "secret-prefixes", "locks?unheld")
     for tree in "few/", "many/":
         yield from gets(f"kv/{tree}?recurse", f"kv/{tree}?keys", f"kv/{tree}?recurse&at=$first",
                         f"kv/{tree}?history&recurse", f"history/revert/{tree}?recurse&to=$first")

@@ -199,6 +199,18 @@ def test_a_member_that_was_only_slow_sees_no_hang_up() -> None:
         lock.pass_on(waiting)
 
 
+def test_only_the_newer_of_two_overlapping_requests_is_repeated() -> None:
+    with proxied(3) as (used, other, proxy):
+        lock = Lock(other, "xy")
+        older = lock.enter(proxy, "x")
+        last = lock.enter(other, "y")
+        newer = lock.send(proxy, "x")
+        proxy.request("GET", "/v1/kv/a?consistent")
+        used.kill()
+        same(older.getresponse().status, 500)
+        lock.pass_on({"x": newer, "y": last})
+
+
 def test_a_copy_that_arrives_late_ends_no_wait() -> None:
     with proxied(3) as (used, other, proxy):
         lock = Lock(other, "xy")
