@@ -1,5 +1,5 @@
 #!/bin/bash
-# Data directories whose logs have every command of feature levels 5 to 13 still open, and replay to the same state.
+# Data directories whose logs have every command of feature levels 5 to 14 still open, and replay to the same state.
 # So does one in database format 3.
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
@@ -219,6 +219,16 @@ node_stop 1
 # One role of a server has survived the other's registration, and one was displaced by its successor.
 directory_open level-13
 expect_field catalog/service/db 'map(.ServiceID)' '["standby","successor"]'
+node_stop 1
+
+# Each lock has been handed over once, and its queue goes on in the recorded order.
+directory_open level-14
+for key in in-snapshot in-log; do
+    expect_field "locks?prefix=$key" '.[0] | [.SessionName, .Waiters[].SessionName]' '["second","third","fourth"]'
+    as "$TOKEN" 200 PUT 1 "session/destroy/$(jq -r '.[0].Session' <<<"$BODY")"
+    expect_field "locks?prefix=$key" '.[0] | [.SessionName, .Waiters[].SessionName]' '["third","fourth"]'
+    expect_field "kv/$key" '.[0].Value | @base64d' '"kept"'
+done
 node_stop 1
 
 # Each row of this log has several entries, and the base of the log is in the middle of a row.

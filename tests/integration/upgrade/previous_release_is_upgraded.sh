@@ -11,8 +11,8 @@
 # shellcheck source-path=SCRIPTDIR source=rolling.sh
 . "$HERE/rolling.sh"
 
-# Configuring the key history raises the level up to 12, and a registration beside a standby to 13. The caller retries,
-# because a member may replace the standby's output before the second registration.
+# Configuring the key history raises the level up to 12, a registration beside a standby to 13, and waiting for a lock
+# to 14. The caller retries, because a member may replace the standby's output before the second registration.
 level_is_highest() {
     local node='"Node": "roles", "Address": "192.0.2.1"'
     as "$ROOT" 200 PUT 1 history/config -d '{"Enabled": true}'
@@ -20,6 +20,10 @@ level_is_highest() {
         "ServiceID": "primary", "Output": "HTTP GET /: 503", "Definition": {"HTTP": "http://192.0.2.1/"}}}'
     as "$ROOT" 200 PUT 1 catalog/register -d "{$node"', "Service": {"Service": "replica", "Port": 1}}'
     as "$ROOT" 200 PUT 1 catalog/deregister -d "{$node}"
+    for _ in holder waiter; do
+        as "$ROOT" 200 PUT 1 session/create -d '{"Checks": []}'
+        as "$ROOT" 200 PUT 1 "kv/queued?acquire=$(jq -r .ID <<<"$BODY")&queue=100ms"
+    done
     as "$ROOT" 200 GET 1 status/node
     jq -e '.feature_level == .feature_level_max' <<<"$BODY" >/dev/null
 }
