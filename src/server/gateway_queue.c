@@ -37,8 +37,7 @@ struct call_waiter {
     uint64_t until_ms;
     raft_index joined_index; /* of the last join that was applied, or 0 */
     uint32_t unknowns_count;
-    bool may_have_place; /* or the lock that was granted to it */
-    bool gives_back;
+    bool may_have_place;           /* or the lock that was granted to it */
     struct http_response *refusal; /* owned, or NULL; it is sent after the leave */
     uint8_t topic[RK_UUID_SIZE + RK_KEY_SIZE_MAX];
 };
@@ -103,7 +102,7 @@ static void leave(struct call *call)
     struct call_waiter *waiter = call->waiter;
     struct sm_command command = {.type = SM_COMMAND_QUEUE_LEAVE, .queue = command_of(call)};
 
-    command.queue.gives_back = waiter->gives_back = has_hung_up(call) || waiter->refusal != NULL;
+    command.queue.gives_back = has_hung_up(call) || waiter->refusal != NULL;
     gateway_request_reset(call, call->request.exchange);
     kv_queue_propose(&call->api, &command);
     submit(call, STEP_LEAVE, CLIENT_WRITE);
@@ -333,14 +332,14 @@ static void leave_complete(struct call *call)
 
     if (may_repeat(call)) {
         leave(call);
-    } else if (waiter->refusal != NULL) {
-        if (status != RK_OK) {
-            abandon_owner(call);
-        }
-        waiter->may_have_place = false;
-        gateway_respond(call, waiter->refusal);
     } else if (status != RK_OK) {
-        interrupt(call, status);
+        interrupt(call, status); /* a refusal would claim that the request has had no effect */
+    } else if (waiter->refusal != NULL) {
+        struct http_response *refusal = waiter->refusal;
+        waiter->refusal = NULL;
+        waiter->may_have_place = false;
+        gateway_respond(call, refusal);
+        rk_heap_free(refusal);
     } else if (call->request.result.fence != 0) {
         acquired(call); /* its turn came before the leave */
     } else {
@@ -431,7 +430,7 @@ bool gateway_queue_delays(struct call *call, struct http_response *response)
 
 void gateway_queue_free(struct call *call)
 {
-    if (call->waiter->refusal != NULL && call->waiter->may_have_place) {
+    if (call->waiter->refusal != NULL) {
         http_response_done(call->waiter->refusal);
     }
     rk_heap_free(call->waiter->refusal);
