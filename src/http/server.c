@@ -605,8 +605,9 @@ void http_server_run_shards(struct http_server *server)
 void http_server_run(struct http_server *server, uint64_t now_ms)
 {
     server->now_ms = now_ms > server->now_ms ? now_ms : server->now_ms;
-    (void)http_completions_run(server);
+    /* Hangups come first, so that a lock is not reported to a client that is known to have gone. */
     (void)http_suspend_hear_hangups(server);
+    (void)http_completions_run(server);
     http_handshake_queue_run(server);
     reap(server);
     http_suspend_wake_overdue(server);

@@ -1,5 +1,6 @@
 /* Exchanges of an HTTP server that are suspended and answered later. Section numbers are those of
  * the parser seam (pitfall F6). */
+#include <poll.h>
 #include <pthread.h>
 #include <signal.h>
 #include <string.h>
@@ -127,6 +128,19 @@ START_TEST(client_that_goes_while_it_is_watched_is_heard_of_once)
 }
 END_TEST
 
+START_TEST(hangup_is_heard_before_a_completion_of_the_same_run)
+{
+    suspend_one();
+    http_exchange_watch_hangup(fixture.suspended);
+    hang_up();
+    struct pollfd socket = {.fd = http_exchange_socket(fixture.suspended), .events = POLLRDHUP};
+    ck_assert_int_eq(poll(&socket, 1, -1), 1);
+    (void)complete_suspended(&fixture);
+    await_true(&fixture, has_no_connection);
+    ck_assert_uint_eq(fixture.hangups_count, 1);
+}
+END_TEST
+
 START_TEST(completed_exchange_is_watched_no_longer)
 {
     suspend_one();
@@ -243,6 +257,7 @@ TEST_SUITE(http_suspend)
     tcase_add_loop_test(tcase, pipelined_request_waits_for_the_waiting_one, 0, WAYS_TO_WAIT);
     tcase_add_test(tcase, client_that_went_while_suspended_is_noticed_when_completed);
     tcase_add_test(tcase, client_that_goes_while_it_is_watched_is_heard_of_once);
+    tcase_add_test(tcase, hangup_is_heard_before_a_completion_of_the_same_run);
     tcase_add_test(tcase, completed_exchange_is_watched_no_longer);
     tcase_add_test(tcase, paused_stream_goes_on_when_it_is_completed);
     tcase_add_test(tcase, paused_stream_is_not_reaped);
