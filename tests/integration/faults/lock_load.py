@@ -66,8 +66,9 @@ class LockLoad:
                 turn = Turn(json.loads(created.body)["ID"], now_us())
                 self.turns[turn.session] = turn
                 self.acquire(dice, turn)
-                self.read(dice, turn)
-                pause(dice.uniform(0, 0.06))
+                for _ in range(1 if turn.fence else 4):  # a place that was left behind gets its turn
+                    pause(dice.uniform(0, 0.06))
+                    self.read(dice, turn)
                 self.finish(dice, turn)
 
     def acquire(self, dice, turn):
