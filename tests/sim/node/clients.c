@@ -150,6 +150,7 @@ static void fill_operation(struct world *world, struct op *op)
     case OP_RENEW:
     case OP_DESTROY:
     case OP_ACQUIRE:
+    case OP_QUEUE:
     case OP_RELEASE:
     case OP_ADMIN:
     case OP_RESTORE:
@@ -332,7 +333,8 @@ static bool body_is(const struct http_response *response, const char *text)
 static bool is_session_gone(const struct op *op, const struct http_response *response)
 {
     return (op->kind == OP_RENEW && response->status == 404) ||
-           (op->kind == OP_ACQUIRE && body_is(response, "invalid session"));
+           ((op->kind == OP_ACQUIRE || op->kind == OP_QUEUE) &&
+            body_is(response, "invalid session"));
 }
 
 static enum op_state claim_of(const struct op *op, const struct http_response *response)

@@ -29,6 +29,7 @@ struct http_exchange {
     struct watcher *watcher; /* who reads the stream; NULL: it has hung up */
     struct http_stream *stream;
     bool is_hangup_watched;
+    bool is_closed; /* by the client of `op` */
     char path[32];
     struct rk_buf body;
 };
@@ -46,6 +47,8 @@ struct http_server {
     struct http_exchange *first_new;
     struct http_exchange *last_new;
     struct held_completions completions;
+    bool has_hangups; /* to report */
+    bool is_closed;
 };
 
 struct http_listener {
@@ -185,7 +188,7 @@ void http_server_free(struct http_server *server)
 
 static bool has_work(const struct http_server *server)
 {
-    return server->first_new != NULL || server->completions.count > 0;
+    return server->first_new != NULL || server->completions.count > 0 || server->has_hangups;
 }
 
 bool sim_server_is_owed(const struct http_server *server)
@@ -315,11 +318,33 @@ void http_exchange_hold(struct http_exchange *exchange)
     http_exchange_suspend(exchange);
 }
 
-/* Clients here stay until they are answered, or their patience ends, of which nobody hears. */
+/* Only watchers and the waiters of a lock hang up. Other clients lose patience without telling the node. */
 void http_exchange_watch_hangup(struct http_exchange *exchange)
 {
     RK_ASSERT(exchange->state == EXCHANGE_SUSPENDED || exchange->state == EXCHANGE_PAUSED);
-    exchange->is_hangup_watched = exchange->state == EXCHANGE_PAUSED;
+    exchange->is_hangup_watched = true;
+    exchange->server->has_hangups |= exchange->is_closed;
+}
+
+void sim_server_close(struct op *op)
+{
+    op->exchange->is_closed = true;
+    op->exchange->server->has_hangups = true;
+    host_wake_loop(op->host, 0);
+}
+
+static void run_hangups(struct http_server *server)
+{
+    struct http_exchange *exchange = server->has_hangups ? server->exchanges : NULL;
+
+    server->has_hangups = false;
+    for (; exchange != NULL; exchange = exchange->next) {
+        if (exchange->is_closed && exchange->is_hangup_watched) {
+            exchange->is_hangup_watched = false;
+            exchange->op->is_hung_up = true;
+            server->options.on_hangup(server->options.context, exchange);
+        }
+    }
 }
 
 /* There is no TLS here. */
@@ -498,9 +523,14 @@ uint32_t http_exchange_stalled_ms(const struct http_exchange *exchange)
     return UINT32_MAX;
 }
 
+void http_server_set_closed(struct http_server *server)
+{
+    server->is_closed = true;
+}
+
 bool http_server_is_closed(const struct http_server *server)
 {
-    return server->host->world->is_over;
+    return server->is_closed || server->host->world->is_over;
 }
 
 /* -- completions -- */
@@ -568,6 +598,7 @@ static void run_completions(struct http_server *server)
             world_fail("exactly once", "what is not suspended is completed");
         }
         one.exchange->state = EXCHANGE_HANDED;
+        one.exchange->is_hangup_watched = false;
         server->options.on_complete(server->options.context, one.exchange, one.completion);
         after_call(server, one.exchange);
     }
@@ -592,6 +623,7 @@ void http_server_run(struct http_server *server, uint64_t now_ms)
 {
     (void)now_ms;
     run_requests(server);
+    run_hangups(server);
     run_completions(server);
     if (server->options.on_run_end != NULL) {
         server->options.on_run_end(server->options.context);

@@ -103,7 +103,16 @@ static void on_step(struct world *world, struct host *host, void *context, uint6
     if (holder->has_lock && tape_draw(&world->tape, TAPE_CLIENT, 16) == 15) {
         forget_session(holder); /* its process died */
     }
-    struct op *op = world->is_quiet ? NULL : op_new(world, draw_kind(world, holder));
+    if (world->is_quiet) {
+        return;
+    }
+    const enum op_kind kind = draw_kind(world, holder);
+    if (kind == OP_ACQUIRE && holder->uses_queue) {
+        waiter_step(world, holder);
+        step_later(world, holder); /* it renews its session while it waits */
+        return;
+    }
+    struct op *op = op_new(world, kind);
     if (op == NULL) {
         return;
     }
@@ -120,6 +129,10 @@ void holder_returned(struct world *world, const struct op *op)
     struct holder *holder = op->holder;
     const bool is_done = op->state == OP_DONE;
 
+    if (op->kind == OP_QUEUE) {
+        holder->has_lock |= is_done && op->accepted && strcmp(op->session, holder->session) == 0;
+        return;
+    }
     if (is_done && op->kind == OP_SESSION) {
         memcpy(holder->session, op->session, sizeof(holder->session));
         holder->renewed_us = op->since_us;
@@ -140,8 +153,12 @@ void holder_returned(struct world *world, const struct op *op)
 
 void holders_open(struct world *world)
 {
-    for (uint32_t i = 0; i < world->knobs.holders; i++) {
-        world->holders[i] = (struct holder){.ttl_ms = TTL_MS_MAX};
+    /* The seed decides without a draw, so that the other runs do not change. */
+    const uint32_t waiters = world->knobs.holders > 0 && world->seed % 4 >= 2 ? WAITERS : 0;
+
+    for (uint32_t i = 0; i < world->knobs.holders + waiters; i++) {
+        world->holders[i] =
+            (struct holder){.ttl_ms = TTL_MS_MAX, .uses_queue = i >= world->knobs.holders};
         step_later(world, &world->holders[i]);
     }
 }

@@ -420,6 +420,7 @@ void host_stop(struct host *host)
 
     world_tell(host->world, host, "is told to stop");
     host->world->counts->orderly_stops++;
+    http_server_set_closed(host->loops->server); /* as in raftkvd, before the node ends all waits */
     atomic_store(&host->node->stop_by_ms, host_clock_us(host) / MS + 3000);
     host_leave(before);
     host_wake(host, 1);

@@ -73,6 +73,11 @@
     X(txns_done)                \
     X(txns_that_failed)         \
     X(locks_taken)              \
+    X(queue_hand_overs)         \
+    X(queue_places_taken_over)  \
+    X(queue_places_left)        \
+    X(queue_locks_given_back)   \
+    X(queue_gaps)               \
     X(sessions_expired)         \
     X(keys_expired)             \
     X(restores)                 \

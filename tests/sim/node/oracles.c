@@ -317,6 +317,9 @@ static void commit_first(struct host *host, raft_index index)
         oracle_restore_committed(world, &frame, &command);
         oracle_history_committed(world, index, &command);
     }
+    if (is_command) {
+        oracle_queue_committed(world, &frame, &command);
+    }
     if (world->apps != NULL) {
         sim_apps_committed(world, &frame, is_command ? &command : NULL);
     }
@@ -591,6 +594,9 @@ void oracle_claimed(struct op *op, const char *outcome)
     } else if (!is_read && op->claimed == OP_NOT_DONE && op->is_appended && !op->is_retried) {
         world_fail("O13", "operation %u is in a log and was said not to be done", op->number);
     }
+    if (op->kind == OP_QUEUE) {
+        oracle_queue_claimed(world, op);
+    }
     if (op->kind == OP_DELETE && op->claimed == OP_NOT_DONE) {
         world->deletes_asked[op->key]--;
     }
@@ -613,7 +619,8 @@ void oracle_returned(struct op *op)
         counts->txns_that_failed += op->state == OP_DONE && op->kind == OP_TXN && !op->accepted;
         counts->cas_that_failed += op->state == OP_DONE && !op->accepted;
     }
-    if (op->state != OP_DONE || op->kind == OP_STALE || op->is_session_gone || op->is_withheld) {
+    if (op->state != OP_DONE || op->kind == OP_STALE || op->kind == OP_QUEUE ||
+        op->is_session_gone || op->is_withheld) {
         return;
     }
     if (!is_read && op->witness <= op->floor) {

@@ -36,6 +36,23 @@ void oracle_lock_committed(struct world *world, const struct rk_frame *frame,
 void oracle_lock_applied(struct host *host, const struct sm_root *root);
 void oracle_lock_claimed(struct op *op);
 
+/* Returns NULL if the session was never created. */
+struct session_model *oracle_session(struct world *world, const struct rk_uuid *id);
+
+/* oracles_queue.c */
+/* Called after the other oracles, for each committed command. */
+void oracle_queue_committed(struct world *world, const struct rk_frame *frame,
+                            const struct sm_command *command);
+/* Called after world->lock_holder has changed. */
+void oracle_queue_holder_changed(struct world *world, const struct rk_frame *frame);
+/* Called after a plain acquire by a live session. */
+void oracle_queue_acquired(struct world *world, const struct session_model *session);
+void oracle_queue_session_ended(struct world *world, const struct session_model *session);
+void oracle_queue_restored(struct world *world, const struct rk_frame *frame);
+void oracle_queue_applied(const struct host *host, const struct sm_root *root);
+void oracle_queue_asked(struct world *world, const struct op *op);
+void oracle_queue_claimed(struct world *world, const struct op *op);
+
 /* oracles_restore.c */
 void oracle_backup_taken(struct world *world); /* records the current committed state */
 void oracle_restore_committed(struct world *world, const struct rk_frame *frame,

@@ -21,6 +21,11 @@ static struct session_model *find(struct world *world, const struct rk_uuid *id)
     return NULL;
 }
 
+struct session_model *oracle_session(struct world *world, const struct rk_uuid *id)
+{
+    return find(world, id);
+}
+
 static struct session_model *find_alive(struct world *world, const struct rk_uuid *id)
 {
     struct session_model *session = find(world, id);
@@ -51,9 +56,11 @@ static void create(struct world *world, const struct rk_frame *frame,
 static void end(struct world *world, const struct rk_frame *frame, struct session_model *session)
 {
     session->is_alive = false;
+    oracle_queue_session_ended(world, session);
     if (world->lock_holder == session) {
         world->lock_holder = NULL;
         world->lock_delay_ms = session->delay_ms > 0 ? frame->time_ms + session->delay_ms : 0;
+        oracle_queue_holder_changed(world, frame);
     }
 }
 
@@ -97,6 +104,9 @@ static void lock(struct world *world, const struct rk_frame *frame, const struct
     if (op->verb == SM_KV_UNLOCK) {
         entry->accepted = session != NULL && world->lock_holder == session;
         world->lock_holder = entry->accepted ? NULL : world->lock_holder;
+        if (entry->accepted) {
+            oracle_queue_holder_changed(world, frame);
+        }
         return;
     }
     const bool is_free = world->lock_holder == NULL && world->lock_delay_ms <= frame->time_ms;
@@ -105,6 +115,10 @@ static void lock(struct world *world, const struct rk_frame *frame, const struct
         world->lock_fence = frame->index;
         world->lock_holder = session;
         world->counts->locks_taken++;
+        oracle_queue_holder_changed(world, frame);
+    }
+    if (session != NULL) {
+        oracle_queue_acquired(world, session);
     }
     entry->fence = entry->accepted ? world->lock_fence : 0;
     entry->gone_session = session == NULL ? find(world, &op->session) : NULL;
@@ -179,6 +193,7 @@ void oracle_lock_applied(struct host *host, const struct sm_root *root)
         }
     }
     world->sessions_alive = alive;
+    oracle_queue_applied(host, root);
 }
 
 /* -- what its clients are told -- */
@@ -250,6 +265,9 @@ void oracle_lock_claimed(struct op *op)
     if (op->is_session_gone) {
         claimed_gone(world, op);
         return;
+    }
+    if (op->kind == OP_QUEUE) {
+        return; /* see oracle_queue_claimed() */
     }
     const raft_index index = op->accepted ? op->witness : op->log_index;
     op->is_withheld = is_withheld(world, op);

@@ -162,6 +162,7 @@ static void end(struct world *world, const struct rk_frame *frame,
         put_keys_back(world, frame->index);
         delay_lost_lock(world, frame->time_ms);
         put_sessions_back(world, frame->index);
+        oracle_queue_restored(world, frame);
         put_ttl_back(world, frame->index);
         world->counts->restores++;
     }

@@ -11,6 +11,7 @@
 #include "sim/node/beaters.h"
 #include "sim/node/hardware.h"
 #include "sim/node/heap.h"
+#include "sim/node/locks.h"
 #include "sim/node/nodesim.h"
 #include "sim/node/simfs.h"
 #include "sim/tape.h"
@@ -19,7 +20,6 @@ enum {
     HOSTS_MAX = 7, /* five voters to begin with and two that may join */
     CLIENTS_MAX = 8,
     WATCHERS_MAX = 3,
-    HOLDERS_MAX = 3,
     ANNOUNCERS_MAX = 3,
     ANNOUNCEMENTS_MAX = 4096,
     SESSIONS_MAX = 1024,
@@ -206,6 +206,7 @@ enum op_kind {
     OP_RENEW,
     OP_DESTROY,
     OP_ACQUIRE,
+    OP_QUEUE, /* an acquire with `queue` */
     OP_RELEASE,
     OP_ADMIN,
     OP_RESTORE,
@@ -254,6 +255,7 @@ struct op {
     char session[RK_UUID_TEXT_SIZE];
     bool is_session_gone; /* according to the response */
     bool is_withheld;     /* rightly refused without an entry, after a restore */
+    bool is_hung_up;      /* the node has been told that the client closed the connection */
     uint64_t fence;
     uint64_t fence_floor; /* highest fencing token issued when the request was sent */
     struct http_exchange *exchange;
@@ -275,15 +277,6 @@ struct client {
     uint64_t known[KEYS_MAX]; /* modify index of each key as last seen */
 };
 
-/* A client that competes for the lock. */
-struct holder {
-    char session[RK_UUID_TEXT_SIZE]; /* "": none */
-    uint32_t ttl_ms;
-    bool is_lazy; /* renews so late that the session may expire */
-    bool has_lock;
-    uint64_t renewed_us;
-};
-
 /* A client that registers an instance of the service. */
 struct announcer {
     uint32_t number;
@@ -294,19 +287,6 @@ struct announcement {
     raft_index index;
     uint32_t announcer;
     uint32_t port; /* 0 for a deregistration */
-};
-
-/* A session's state according to the committed log. */
-struct session_model {
-    uint64_t withheld_until_ms; /* restores keep it from acquiring the lock */
-    struct rk_uuid id;
-    bool is_alive;
-    bool is_exact;
-    uint64_t ttl_ms;
-    uint64_t delay_ms;
-    raft_index renewed_index;
-    uint64_t renewed_ms; /* in cluster time */
-    uint64_t asked_us;   /* send time of the last acknowledged renewal */
 };
 
 /* The state of ttl_key() according to the committed log. */
@@ -410,6 +390,7 @@ struct committed {
     struct restored *restored;                /* NULL unless the entry completes a restore */
     const struct session_model *gone_session; /* the entry needed this session, which had ended */
     raft_term by_term;                        /* term in which it was first seen committed */
+    struct hold_model hold;
     bool has_digest;
     uint64_t digest; /* state digest after applying the entry */
 };
@@ -509,7 +490,7 @@ struct world {
 
     struct client clients[CLIENTS_MAX];
     struct watcher watchers[WATCHERS_MAX];
-    struct holder holders[HOLDERS_MAX];
+    struct holder holders[HOLDERS_MAX + WAITERS];
     struct announcer announcers[ANNOUNCERS_MAX];
     struct announcement announcements[ANNOUNCEMENTS_MAX];
     uint32_t announcements_count;
@@ -540,6 +521,7 @@ struct world {
     uint64_t lock_delay_ms; /* end of the lock delay, in cluster time */
     uint64_t lost_until_ms; /* end of the delay of a lock that restores removed */
     const struct session_model *lost_exempt;
+    struct queue_model queue;
     uint64_t fence; /* highest fencing token issued */
     struct ttl_model ttl;
     struct history_model history;
@@ -584,6 +566,7 @@ void sim_server_request(struct http_server *server, struct rpc *rpc, bool is_rep
 void sim_server_operation(struct http_server *server, struct op *op);
 void sim_server_watch(struct http_server *server, struct watcher *watcher);
 void sim_server_hang_up(struct http_exchange *exchange);
+void sim_server_close(struct op *op); /* its client hangs up; the response is still recorded */
 void sim_server_crash(struct http_server *server);         /* its connections are reset */
 bool sim_server_is_owed(const struct http_server *server); /* a response is outstanding */
 
@@ -641,6 +624,10 @@ void announcer_returned(struct world *world, const struct op *op);
 /* holders.c */
 void holders_open(struct world *world);
 void holder_returned(struct world *world, const struct op *op);
+
+/* waiters.c */
+/* Makes a holder that lacks the lock ask for it, repeat its request, hang up or keep waiting. */
+void waiter_step(struct world *world, struct holder *holder);
 
 /* restorer.c */
 void restorer_open(struct world *world);
