@@ -64,8 +64,10 @@ void client_response_reset(struct client_response *response)
     if (response->headers != NULL) {
         rk_buf_reset(response->headers);
     }
-    *response = (struct client_response){
-        .body = body, .cursor = response->cursor, .headers = response->headers};
+    *response = (struct client_response){.body = body,
+                                         .cursor = response->cursor,
+                                         .headers = response->headers,
+                                         .hides_warnings = response->hides_warnings};
 }
 
 void client_call(const struct client_request *request, struct client_response *response)

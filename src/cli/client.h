@@ -78,7 +78,8 @@ struct client_response {
     struct rk_buf *cursor;
     /* Set by a caller that uses client_header(). Borrowed. */
     struct rk_buf *headers;
-    bool has_at; /* the response has X-Raftkv-At */
+    bool hides_warnings; /* set by a caller that wants no X-Raftkv-Warning printed */
+    bool has_at;         /* the response has X-Raftkv-At */
     uint64_t at_index;
     uint64_t index;                       /* X-Consul-Index; 0: there was none */
     char source[RK_IP_TEXT_SIZE];         /* X-Raftkv-Source; "": there was none */

@@ -329,11 +329,16 @@
       "Print the Raft log, term, vote and snapshots of a stopped node as JSON.")                   \
     X("leader", "transfer", 0, 1, NO_FLAGS, cmd_leader_transfer, "[NODE_ID]",                      \
       "Transfer leadership to the given voter (default: the most up-to-date voter).")              \
-    X("lock", NULL, 1, ARGS_WORDS_MAX, ARGS_LIST(ARGS_TTL, ARGS_FENCE_ENV, ARGS_TRY, ARGS_WAIT),   \
+    X("lock", NULL, 1, ARGS_WORDS_MAX,                                                             \
+      ARGS_LIST(ARGS_TTL, ARGS_FENCE_ENV, ARGS_TRY, ARGS_WAIT, ARGS_LIMIT, ARGS_AT_LEAST,          \
+                ARGS_LOCK_VALUE),                                                                  \
       cmd_lock,                                                                                    \
-      "NAME [--try | --wait TIME] [--ttl TIME] [--fence-env VARIABLE] -- COMMAND [ARGUMENT]...",   \
+      "NAME [--try | --wait TIME] [--limit N] [--at-least TIME] [--value TEXT] [--ttl TIME] "      \
+      "[--fence-env VARIABLE] -- COMMAND [ARGUMENT]...",                                           \
       "Run a command while holding a distributed lock, and stop the command if the lock is "       \
       "lost.")                                                                                     \
+    X("locks", NULL, 0, 1, NO_FLAGS, cmd_locks, "[PREFIX]",                                        \
+      "List the holder, the waiters and the lock delay of each lock.")                             \
     X("login", NULL, 1, 2, ARGS_LIST(ARGS_NO_TOKEN, ARGS_META, ARGS_PORT, ARGS_TIMEOUT),           \
       cmd_login, "METHOD [FILE | - | [--port N] [--timeout TIME]] [--meta KEY=VALUE]...",          \
       "Log in through a browser, or with the JWT in a file, and print the new token's secret.")    \
@@ -420,7 +425,7 @@
       "Print the instances of a service and each change to them, or run a command when they "      \
       "change.")                                                                                   \
     X("session", "destroy", 1, 1, NO_FLAGS, cmd_session_destroy, "ID",                             \
-      "Destroy a session and release its locks.")                                                  \
+      "Destroy a session and release its locks. ID can be its first eight characters.")            \
     X("session", "info", 1, 1, NO_FLAGS, cmd_session_info, "ID", "Show one session.")              \
     X("session", "list", 0, 0, NO_FLAGS, cmd_session_list, "", "List all sessions.")               \
     X("snapshot", "inspect", 1, 1, ARGS_LIST(ARGS_ENCRYPTION_KEY_FILE, ARGS_OFFLINE),              \

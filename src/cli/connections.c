@@ -44,6 +44,13 @@ void connections_clear(void)
     }
 }
 
+void connections_abandon(void)
+{
+    share = NULL;
+    expires_ms = 0;
+    last_socket = CURL_SOCKET_BAD;
+}
+
 void connections_watch(CURL *easy)
 {
     static unsigned dead_ms = DEAD_MS;

@@ -20,6 +20,8 @@ void connections_record(CURL *easy);
 void connections_disconnect(void);
 /* Discards all connections and sessions. Running requests are not affected. */
 void connections_clear(void);
+/* The same in a forked process. It touches no socket, because those belong to the parent. */
+void connections_abandon(void);
 
 /* Makes a new connection of the request fail once the node's kernel has acknowledged nothing for 8 s, as after a firewall
  * has lost its state. A node that is only slow still acknowledges. */

@@ -80,6 +80,10 @@
                   "Invite a machine that only runs the app NAME, instead of a member.")))          \
     VALUE(AT, "at", "POINT", POINT, at,                                                            \
           "Read from the history, as of POINT: an index, an RFC 3339 time, or an age such as 1h.") \
+    VALUE(                                                                                         \
+        AT_LEAST, "at-least", "TIME", TIME, at_least_ms,                                           \
+        "Keep the lock until TIME after the command's start, even if the command exits earlier.",  \
+        .minimum = "0s")                                                                           \
     VALUE(BAKE, "bake", "TIME", NAME, bake,                                                        \
           "How long the instances of a step must stay healthy (default: 30s).")                    \
     SWITCH(BATCHES, "batches",                                                                     \
@@ -270,10 +274,11 @@
     SWITCH(LEARNER, "learner", "Add the node as a non-voting member and return immediately.")      \
     VALUE(LISTEN, "listen", "ADDRESS", NAME, listen, "Loopback address and port to listen on.",    \
           .default_value = "127.0.0.1:8500")                                                       \
-    VALUE(                                                                                         \
-        LIMIT, "limit", "N", NUMBER, limit, NULL,                                                  \
-        USES(IN("kv list", "List at most N keys."),                                                \
-             IN("kv log", "List at most N versions, or all if N is 0.", .default_value = "100")))  \
+    VALUE(LIMIT, "limit", "N", NUMBER, limit, NULL,                                                \
+          USES(IN("kv list", "List at most N keys."),                                              \
+               IN("kv log", "List at most N versions, or all if N is 0.", .default_value = "100"), \
+               IN("lock", "Let up to N commands hold NAME at once. N is at most 1000.",            \
+                  .default_value = "1", .minimum = "1")))                                          \
     VALUE(MACHINE, "machine", "NAME", NAME, machine,                                               \
           "With `--app` or `--service`, name the machine in the description of its token.")        \
     VALUE(MAX_AGE, "max-age", "TIME", AGE, max_age_ms,                                             \
@@ -488,6 +493,8 @@
     VALUE(VALIDATE_TIMEOUT, "validate-timeout", "TIME", TIME, validate_timeout_ms,                 \
           "Reject the settings if their validation takes longer than TIME.",                       \
           .default_value = "30s")                                                                  \
+    VALUE(LOCK_VALUE, "value", "TEXT", NAME, lock_value,                                           \
+          "Store TEXT in the lock's key for as long as the lock is held.")                         \
     VALUE(WAIT, "wait", "TIME", TIME, wait_ms,                                                     \
           "Instead of waiting indefinitely, exit with status 75 if the lock is not acquired "      \
           "within TIME. With 0s, try only once.",                                                  \

@@ -13,7 +13,7 @@ static const char overview[] =
           "  env                         Run a program with keys as its environment\n"
           "  history                     Configure the history of keys\n"
           "  schema                      Validate values against JSON Schemas\n"
-          "  lock, session               Run a program under a distributed lock\n"
+          "  lock, locks, session        Run a program under a lock, and see who holds it\n"
           "  service, proxy              Register, find and watch services\n"
           "  status, top, stages         Monitor the cluster\n"
           "  cluster, member, leader     Set up a cluster, and change its members or leader\n"

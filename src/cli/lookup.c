@@ -62,6 +62,11 @@ static const struct name_entry *current_entry(const char *host, uint32_t age_max
     return name_cache_get(names, host, age_max_ms);
 }
 
+void lookup_abandon(void)
+{
+    names = NULL;
+}
+
 void lookup_start(const char *url)
 {
     struct endpoint endpoint;

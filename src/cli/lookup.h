@@ -15,6 +15,9 @@
 /* Starts to resolve the host of `url`, so that several lookups can overlap. */
 void lookup_start(const char *url);
 
+/* Lets a forked process, which lacks its parent's lookup threads, resolve names again. */
+void lookup_abandon(void);
+
 /* Resolves the host of `url` and stores the value for CURLOPT_RESOLVE in *ret. The value may be NULL;
  * the caller frees it. Does not wait beyond `deadline_ms`, a time of rk_monotonic_ms().
  * Unless `position` is NULL, the addresses follow position->failed in a fixed cycle, whatever order the

@@ -23,7 +23,8 @@ struct nodes {
     char urls[NODES_MAX][NODES_URL_SIZE]; /* scheme, host, port and any path prefix */
     struct nodes_addresses addresses[NODES_MAX];
     uint32_t count;
-    uint32_t current; /* index of the node to try next */
+    uint32_t current;     /* index of the node to try next */
+    uint64_t skips_count; /* how often a failure has moved on to another node or address */
 };
 
 /* Parses a comma-separated list such as "a, b:8501, [::1], http://c/raftkv". The default port is the scheme's if

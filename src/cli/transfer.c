@@ -71,6 +71,7 @@ void client_skip_node(void)
     struct nodes_addresses *addresses = &nodes->addresses[nodes->current];
 
     connections_disconnect();
+    nodes->skips_count++;
     memcpy(addresses->failed, addresses->used, sizeof(addresses->failed));
     nodes->current = (nodes->current + 1) % nodes->count;
 }

@@ -150,7 +150,7 @@ size_t transfer_header_take(char *data, size_t size, size_t count, void *context
     if (index != NULL && *index >= '0' && *index <= '9') {
         response->index = strtoull(index, NULL, 10);
     }
-    if (warning != NULL) {
+    if (warning != NULL && !response->hides_warnings) {
         warning_print_header((struct rk_bytes){.data = (const uint8_t *)warning,
                                                .size = (uint32_t)(data + header_size - warning)});
     }

@@ -7,24 +7,38 @@
 #include "base/clock.h"
 #include "base/limits.h"
 #include "base/min.h"
+#include "base/text/parse.h"
 #include "cli/backoff.h"
 #include "cli/commands.h"
 #include "cli/kv/lock.h"
 #include "cli/kv/lock_hold.h"
+#include "cli/kv/lock_slots.h"
+#include "cli/kv/lock_survey.h"
 #include "cli/signals.h"
+#include "cli/terminal.h"
 
 enum {
     RETRY_MS = 500,  /* between two requests of which the first was in vain */
     BY_SIGNAL = 128, /* added to its number: a shell's status of who ended so */
     FENCE_SIZE = 24,
+    GATE_MS =
+        1000, /* for a single attempt with --limit, because it must pass others who make theirs */
 };
 
 struct waiting {
     const struct cli *cli;
     struct lock lock;
-    struct signals signals;
-    const char *ttl; /* for people */
+    struct lock_queue queue;
+    struct lock_slots slots; /* if the limit is more than 1 */
+    struct lock_survey survey;
+    struct signals signals;     /* those that end a wait, and interrupt its requests */
+    struct signals all_signals; /* also SIGUSR1 and SIGUSR2, which mean nothing without a command */
+    const char *ttl;            /* for people */
+    uint32_t limit;
+    uint64_t at_least_ms;
     bool is_try;
+    bool is_surveyed;
+    bool announces;    /* it has yet to tell a terminal whom it waits for */
     bool was_free;     /* the key was free after the last failed attempt to lock it */
     uint64_t until_ms; /* UINT64_MAX: as long as it takes */
     int signal;        /* that came meanwhile; 0: none */
@@ -35,9 +49,11 @@ struct waiting {
 static bool is_signalled(struct waiting *waiting)
 {
     bool is_typed = false;
-    const int signal = signals_next(&waiting->signals, &is_typed);
 
-    waiting->signal = signal != 0 ? signal : waiting->signal;
+    for (int signal = signals_next(&waiting->all_signals, &is_typed); signal != 0;
+         signal = signals_next(&waiting->all_signals, &is_typed)) {
+        waiting->signal = signal != SIGUSR1 && signal != SIGUSR2 ? signal : waiting->signal;
+    }
     return waiting->signal != 0;
 }
 
@@ -48,15 +64,21 @@ static int session_refused(const struct waiting *waiting)
     char words[128];
     char least[32];
     char most[32];
+    int64_t least_ns = 0;
+    struct rk_buf half;
 
     (void)snprintf(words, sizeof(words), "%.*s", (int)answer->body.size,
                    answer->body.size > 0 ? (const char *)answer->body.data : "");
     if (sscanf(words, "Invalid Session TTL '%*[0-9]', must be between [%31[0-9a-z.]=%31[0-9a-z.]]",
-               least, most) != 2) {
+               least, most) != 2 ||
+        rk_parse_duration(least, &least_ns) != RK_OK) {
         return (int)cli_refused(waiting->cli, "lock", answer);
     }
-    fprintf(waiting->cli->err, "raftkv: lock: --ttl %s: must be from %s to %s\n", waiting->ttl,
-            least, most);
+    rk_buf_init(&half, sizeof(least));
+    rk_duration_append_ns((uint64_t)least_ns / 2, &half); /* an exact session has twice the TTL */
+    cli_note(waiting->cli, "--ttl %s: must be from %.*s to %s", waiting->ttl, (int)half.size,
+             (const char *)half.data, most);
+    rk_buf_done(&half);
     return CLI_REFUSED;
 }
 
@@ -88,6 +110,9 @@ static void turn_await(struct waiting *waiting, struct lock *lock, enum lock_ans
 {
     const bool was_free = waiting->was_free;
 
+    if (answer == LOCK_NO && (waiting->slots.is_past_gate || lock_queue_is_used(&waiting->queue))) {
+        return; /* the next attempt waits by itself */
+    }
     lock->index = 0;
     const bool is_seen = answer == LOCK_NO && lock_look(lock, 0) == LOCK_NO;
     const uint64_t until_ms =
@@ -118,12 +143,70 @@ static enum lock_answer session_keep(struct lock *lock)
 
 static int busy_report(struct waiting *waiting)
 {
-    char holder[LOCK_HOLDER_SIZE];
-
-    lock_holder_name(&waiting->lock, holder);
-    fprintf(waiting->cli->err, "raftkv: lock: another session holds %s%s%s\n", waiting->lock.name,
-            holder[0] != '\0' ? ": " : "", holder);
+    if (!waiting->is_try || !lock_survey_is_busy(&waiting->survey)) {
+        (void)lock_survey(&waiting->lock, waiting->limit, false, &waiting->survey);
+    }
+    lock_survey_print(&waiting->survey, &waiting->lock, "");
     return CLI_BUSY;
+}
+
+static uint32_t other_limit(const struct waiting *waiting)
+{
+    return waiting->slots.other_limit != 0 ? waiting->slots.other_limit
+                                           : waiting->survey.other_limit;
+}
+
+static int limit_refused(const struct waiting *waiting)
+{
+    if (other_limit(waiting) == 1) {
+        return cli_fail(waiting->cli, CLI_REFUSED, "%s is in use without --limit",
+                        waiting->lock.name);
+    }
+    return cli_fail(waiting->cli, CLI_REFUSED, "%s is in use with --limit %u", waiting->lock.name,
+                    other_limit(waiting));
+}
+
+/* --try joins no queue, which could raise the feature level. It looks first, so that it does not overtake a waiter. */
+static enum lock_answer attempt(struct waiting *waiting)
+{
+    struct lock *lock = &waiting->lock;
+    const bool needs_holder = waiting->is_try || waiting->announces;
+
+    if (needs_holder || !waiting->is_surveyed) {
+        if (!lock_survey(lock, waiting->limit, !needs_holder && waiting->limit == 1,
+                         &waiting->survey)) {
+            return LOCK_UNCLEAR;
+        }
+        waiting->is_surveyed = true;
+        if (waiting->survey.other_limit != 0) {
+            return LOCK_REFUSED;
+        }
+    }
+    if (needs_holder && lock_survey_is_busy(&waiting->survey)) {
+        if (waiting->is_try) {
+            return LOCK_NO;
+        }
+        lock_survey_print(&waiting->survey, lock, "waiting, because ");
+        waiting->announces = false;
+    }
+    if (waiting->limit > 1) {
+        return lock_slots_take(&waiting->slots, &waiting->queue, lock, waiting->until_ms);
+    }
+    return waiting->is_try ? lock_take(lock)
+                           : lock_queue_take(&waiting->queue, lock, waiting->until_ms);
+}
+
+/* With --limit, a refusal at the gate says nothing about the slots. */
+static bool has_try_failed(const struct waiting *waiting)
+{
+    return waiting->is_try && (waiting->limit == 1 || waiting->slots.is_past_gate ||
+                               lock_survey_is_busy(&waiting->survey));
+}
+
+/* The process may have been paused since the last renewal, and may have lost the lock since it was granted. */
+static bool is_renewal_recent(const struct lock *lock)
+{
+    return rk_boottime_ms() < lock->renewed_ms + (lock->ttl_ms * 2 / 3);
 }
 
 /* Until it is held, by a session that was renewed just before. */
@@ -132,23 +215,35 @@ static int lock_await(struct waiting *waiting)
     struct lock *lock = &waiting->lock;
     uint64_t denied_since_ms = 0;
     bool has_waited = false;
+    bool was_late = false;
 
     for (;;) {
         const enum lock_answer alive = session_keep(lock);
-        const enum lock_answer answer = alive == LOCK_YES ? lock_take(lock) : alive;
+        const enum lock_answer answer = alive == LOCK_YES ? attempt(waiting) : alive;
         const bool is_late = rk_boottime_ms() >= waiting->until_ms;
         if (is_signalled(waiting)) {
             return BY_SIGNAL + waiting->signal;
         }
-        if (answer == LOCK_YES) {
+        if (answer == LOCK_YES && is_renewal_recent(lock)) {
             return CLI_DONE;
+        }
+        if (answer == LOCK_YES && was_late) {
+            return cli_fail(waiting->cli, CLI_REFUSED,
+                            "the cluster responds too slowly for --ttl %s", waiting->ttl);
+        }
+        if (answer == LOCK_YES) {
+            was_late = is_late;
+            continue;
+        }
+        if (other_limit(waiting) != 0) {
+            return limit_refused(waiting);
         }
         if (alive == LOCK_NO) {
             return (int)cli_refused(waiting->cli,
                                     "lock: the session was invalidated while waiting for the lock",
                                     &lock->call.response);
         }
-        if (answer == LOCK_NO && (waiting->is_try || is_late)) {
+        if (answer == LOCK_NO && (has_try_failed(waiting) || is_late)) {
             return busy_report(waiting);
         }
         const bool is_denied = lock->call.response.is_denied;
@@ -164,20 +259,34 @@ static int lock_await(struct waiting *waiting)
     }
 }
 
+/* A signal other than a reload ends this wait too. The command has finished, so its status stands. */
+static void remainder_await(struct waiting *waiting, uint64_t until_ms)
+{
+    if ((waiting->signal == 0 || waiting->signal == SIGHUP) &&
+        !lock_linger(&waiting->lock, until_ms)) {
+        cli_note(waiting->cli, "warning: %s was lost before the time of --at-least had passed",
+                 waiting->lock.name);
+    }
+    (void)is_signalled(waiting); /* it would interrupt the release */
+}
+
 /* The command's status, unless the lock was lost. */
 static int command_run(struct waiting *waiting, const char *variable, char **argv)
 {
     const struct cli *cli = waiting->cli;
     struct lock_held held = {.signal = 0};
+    const uint64_t keep_until_ms = rk_boottime_ms() + waiting->at_least_ms;
     char fence[FENCE_SIZE];
 
     (void)snprintf(fence, sizeof(fence), "%llu", (unsigned long long)waiting->lock.fence);
     (void)setenv(variable, fence, 1);
     (void)fflush(cli->out);
-    const enum rk_status status = lock_hold(&waiting->lock, &waiting->signals, argv, &held);
+    const enum rk_status status =
+        lock_hold(&waiting->lock, &waiting->all_signals, argv, keep_until_ms, &held);
     waiting->signal = held.signal;
     waiting->is_unguarded = status == RK_UNKNOWN;
     if (status == RK_OK && !held.report.was_cut) {
+        remainder_await(waiting, keep_until_ms);
         return held.report.status;
     }
     if (status == RK_OK) {
@@ -197,6 +306,7 @@ static int lock_run(struct waiting *waiting, const char *variable, char **argv)
 
     if (result == CLI_DONE) {
         result = lock_await(waiting);
+        lock_queue_leave(&waiting->queue);
         result = result == CLI_DONE ? command_run(waiting, variable, argv) : result;
         if (!waiting->is_unguarded && !lock_give_back(&waiting->lock)) {
             fprintf(waiting->cli->err,
@@ -223,7 +333,37 @@ static uint64_t wait_until(const struct args *args)
     if (args_has(args, ARGS_TRY)) { /* it outlasts an election, but not an outage */
         return rk_boottime_ms() + 2 * args->ttl_ms;
     }
+    if (args_has(args, ARGS_WAIT) && args->wait_ms == 0 && args->limit > 1) {
+        return rk_boottime_ms() + GATE_MS;
+    }
     return args_has(args, ARGS_WAIT) ? rk_boottime_ms() + args->wait_ms : UINT64_MAX;
+}
+
+static bool signals_open(struct waiting *waiting)
+{
+    if (signals_take(&waiting->signals) != RK_OK) {
+        return false;
+    }
+    if (signals_take_with_user(&waiting->all_signals) != RK_OK) {
+        signals_give_back(&waiting->signals);
+        return false;
+    }
+    waiting->all_signals.before = waiting->signals.before;
+    return true;
+}
+
+/* A late SIGUSR1 would kill raftkv as soon as it is unblocked. */
+static void signals_close(struct waiting *waiting)
+{
+    sigset_t user;
+
+    (void)sigemptyset(&user);
+    (void)sigaddset(&user, SIGUSR1);
+    (void)sigaddset(&user, SIGUSR2);
+    while (sigtimedwait(&user, NULL, &(struct timespec){0}) > 0) {
+    }
+    signals_give_back(&waiting->all_signals);
+    signals_give_back(&waiting->signals);
 }
 
 enum cli_exit cmd_lock(struct cli *cli, const struct args *args)
@@ -234,7 +374,11 @@ enum cli_exit cmd_lock(struct cli *cli, const struct args *args)
                    command_flag(command_find(args->words), ARGS_TTL).default_value);
     struct waiting waiting = {.cli = cli,
                               .ttl = args_has(args, ARGS_TTL) ? args->given[ARGS_TTL] : default_ttl,
-                              .is_try = args_has(args, ARGS_TRY),
+                              .limit = (uint32_t)args->limit,
+                              .at_least_ms = args->at_least_ms,
+                              .is_try = args_has(args, ARGS_TRY) ||
+                                        (args_has(args, ARGS_WAIT) && args->wait_ms == 0),
+                              .announces = terminal_behind(cli->err) != NULL,
                               .until_ms = wait_until(args)};
 
     if (!is_usable(args)) {
@@ -242,18 +386,29 @@ enum cli_exit cmd_lock(struct cli *cli, const struct args *args)
               cli->err);
         return CLI_USAGE;
     }
+    if (args->limit > LOCK_SLOTS_MAX) {
+        return cli_fail(cli, CLI_USAGE, "--limit is at most %d", LOCK_SLOTS_MAX);
+    }
+    if (args->limit > 1 && strlen(args->words[1]) + LOCK_SLOTS_SUFFIX_SIZE > RK_KEY_SIZE_MAX) {
+        return cli_fail(cli, CLI_USAGE, "the name is too long for --limit");
+    }
     for (uint32_t i = 2; i < args->words_count; i++) {
         argv[i - 2] = (char *)(uintptr_t)args->words[i]; /* execvp() changes nothing */
     }
-    if (signals_take(&waiting.signals) != RK_OK) {
+    if (!signals_open(&waiting)) {
         fprintf(cli->err, "raftkv: lock: %s\n", strerror(errno));
         return CLI_REFUSED;
     }
     lock_init(&waiting.lock, cli, args->words[1], args->ttl_ms);
     waiting.lock.interrupts[0] = waiting.signals.fd;
+    waiting.lock.value = args->lock_value;
+    waiting.lock.deletes_key = args->lock_value != NULL;
+    if (waiting.limit > 1) {
+        lock_slots_init(&waiting.slots, &waiting.lock, waiting.limit);
+    }
     const int result = lock_run(&waiting, args->fence_env, argv);
     lock_done(&waiting.lock);
-    signals_give_back(&waiting.signals);
+    signals_close(&waiting);
     if (waiting.signal != SIGQUIT && result == BY_SIGNAL + waiting.signal) { /* no core of ours */
         cli->signal = waiting.signal;
     }

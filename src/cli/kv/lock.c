@@ -11,6 +11,7 @@
 #include "base/net/local_proxy.h"
 #include "base/text/json_write.h"
 #include "cli/backoff.h"
+#include "cli/classify.h"
 #include "cli/kv/kv_file.h"
 #include "cli/own_host.h"
 #include "cli/reply.h"
@@ -23,12 +24,10 @@ enum {
     BODY_SIZE_MAX = 2 * RK_VALUE_SIZE_MAX, /* the value in base64, plus the JSON around it */
 };
 
-/* Consul's client libraries recognize a lock by these flags. */
-static const uint64_t LOCK_FLAGS = 3304740253564472344;
-
 void lock_forget_session(struct lock *lock)
 {
     lock->session[0] = '\0';
+    lock->is_session_in_doubt = false;
     /* A retried creation may return the session of its first attempt. */
     lock->renewed_ms = rk_boottime_ms();
     (void)snprintf(lock->token, sizeof(lock->token), "raftkv-lock-%016llx%016llx",
@@ -37,7 +36,8 @@ void lock_forget_session(struct lock *lock)
 
 void lock_init(struct lock *lock, const struct cli *cli, const char *name, uint64_t ttl_ms)
 {
-    *lock = (struct lock){.name = name, .ttl_ms = ttl_ms};
+    *lock = (struct lock){.name = name, .key = name, .ttl_ms = ttl_ms};
+    rk_buf_init(&lock->content.value, RK_VALUE_SIZE_MAX);
     lock_forget_session(lock);
     lock->call = call_begin(cli, "GET", "", NULL);
 }
@@ -45,6 +45,7 @@ void lock_init(struct lock *lock, const struct cli *cli, const char *name, uint6
 void lock_done(struct lock *lock)
 {
     call_done(&lock->call);
+    rk_buf_done(&lock->content.value);
 }
 
 /* Every request is safe to repeat: locking a key again has no effect, and a session cannot unlock the key of another. */
@@ -71,6 +72,21 @@ static enum lock_answer answer_of(const struct client_response *answer)
     return client_may_pass(answer) ? LOCK_UNCLEAR : LOCK_REFUSED;
 }
 
+bool lock_is_unauthenticated(const struct lock *lock)
+{
+    const struct client_response *response = &lock->call.response;
+
+    return response->is_denied &&
+           (response->status == 0 || classify_error(response) == ERROR_TOKEN_NOT_FOUND);
+}
+
+enum lock_answer lock_send(struct lock *lock)
+{
+    request_send(lock, (struct client_request){0});
+    return lock->call.response.status == HTTP_STATUS_OK ? LOCK_YES
+                                                        : answer_of(&lock->call.response);
+}
+
 /* The name says where the holder runs, because the session's node is the member that created it. */
 static void session_write(const struct lock *lock, struct rk_buf *body)
 {
@@ -83,8 +99,15 @@ static void session_write(const struct lock *lock, struct rk_buf *body)
     rk_json_object_begin(&json);
     (void)snprintf(text, sizeof(text), "raftkv lock on %s, pid %d", host.nodename, (int)getpid());
     rk_json_member_text(&json, "Name", text);
-    (void)snprintf(text, sizeof(text), "%llums", (unsigned long long)lock->ttl_ms);
+    (void)snprintf(text, sizeof(text), "%llums",
+                   (unsigned long long)lock->ttl_ms * (lock->is_exact ? 2 : 1));
     rk_json_member_text(&json, "TTL", text);
+    if (lock->is_exact) {
+        rk_json_member_bool(&json, "Exact", true);
+    }
+    if (lock->deletes_key) {
+        rk_json_member_text(&json, "Behavior", "delete");
+    }
     rk_json_member_text(&json, "LockDelay", "1s");
     rk_json_member_array_begin(&json, "Checks");
     rk_json_array_end(&json);
@@ -92,7 +115,7 @@ static void session_write(const struct lock *lock, struct rk_buf *body)
 }
 
 /* The token of an invited machine may create sessions only under that machine's name. */
-enum lock_answer lock_open(struct lock *lock)
+static enum lock_answer session_create(struct lock *lock)
 {
     const char *machine = NULL;
     char header[sizeof(PROXY_NODE_HEADER ": ") + RK_NODE_NAME_SIZE_MAX];
@@ -117,9 +140,22 @@ enum lock_answer lock_open(struct lock *lock)
     return lock->session[0] != '\0' ? LOCK_YES : answer_of(&lock->call.response);
 }
 
+/* The shortest TTL is a setting of the cluster, and its refusal has no code of its own. */
+enum lock_answer lock_open(struct lock *lock)
+{
+    const enum lock_answer answer = session_create(lock);
+
+    if (answer != LOCK_REFUSED || lock->is_exact || lock->call.response.is_denied) {
+        return answer;
+    }
+    lock->is_exact = true;
+    lock_forget_session(lock);
+    return session_create(lock);
+}
+
 uint64_t lock_renewal_due_ms(const struct lock *lock)
 {
-    return lock->renewed_ms + lock->ttl_ms / RENEWALS;
+    return lock->is_session_in_doubt ? 0 : lock->renewed_ms + lock->ttl_ms / RENEWALS;
 }
 
 enum lock_answer lock_renew(struct lock *lock)
@@ -130,48 +166,44 @@ enum lock_answer lock_renew(struct lock *lock)
     request_send(lock, (struct client_request){0});
     if (lock->call.response.status == HTTP_STATUS_OK) {
         lock->renewed_ms = sent_ms;
+        lock->is_session_in_doubt = false;
         return LOCK_YES;
     }
     return lock->call.response.status == HTTP_STATUS_NOT_FOUND ? LOCK_NO : LOCK_UNCLEAR;
 }
 
-/* The key's content, which locking and unlocking must preserve. */
-struct content {
-    struct rk_buf value;
-    uint64_t flags;
-    uint64_t index; /* 0 if the key does not exist */
-};
-
-static enum lock_answer content_read(struct lock *lock, struct content *ret)
+/* Takes the content from the response to a read of the key. */
+static enum lock_answer content_take(struct lock *lock)
 {
     const struct client_response *answer = &lock->call.response;
+    struct lock_content *content = &lock->content;
     struct kv_file file;
     struct kv_file_entry entry;
     bool has = false;
 
-    call_next(&lock->call, "GET", "/v1/kv/", lock->name);
-    request_send(lock, (struct client_request){0});
+    rk_buf_reset(&content->value);
+    content->flags = 0;
+    content->index = reply_take_number(json_array_get(call_json(&lock->call), 0), "ModifyIndex");
+    content->is_known = false;
     if (client_is_key_missing(answer)) {
         return LOCK_YES;
     }
-    const json_t *entries = call_json(&lock->call);
-    ret->index = reply_take_number(json_array_get(entries, 0), "ModifyIndex");
-    if (ret->index == 0) {
+    if (content->index == 0) {
         return answer->status == HTTP_STATUS_OK ? LOCK_UNCLEAR : answer_of(answer);
     }
-    const bool is_read = kv_file_begin(&file, rk_buf_bytes(&answer->body)) == RK_OK &&
-                         kv_file_next(&file, &entry, &has) == RK_OK && has;
-    if (is_read && entry.value.size > 0) {
-        rk_buf_append(&ret->value, entry.value.data, entry.value.size);
-        ret->flags = entry.flags;
+    content->is_known = kv_file_begin(&file, rk_buf_bytes(&answer->body)) == RK_OK &&
+                        kv_file_next(&file, &entry, &has) == RK_OK && has;
+    if (content->is_known) {
+        rk_buf_append(&content->value, entry.value.data, entry.value.size);
+        content->flags = entry.flags;
     }
     kv_file_done(&file);
-    return is_read ? LOCK_YES : LOCK_UNCLEAR;
+    return content->is_known ? LOCK_YES : LOCK_UNCLEAR;
 }
 
-static void op_begin(struct rk_json *json, const struct lock *lock, const char *verb)
+static void op_begin(struct rk_json *json, const char *verb, const char *name)
 {
-    const char *key = lock->name + strspn(lock->name, "/"); /* strip slashes, as in a URL */
+    const char *key = name + strspn(name, "/"); /* strip slashes, as in a URL */
 
     rk_json_object_begin(json);
     rk_json_member_object_begin(json, "KV");
@@ -185,23 +217,39 @@ static void op_end(struct rk_json *json)
     rk_json_object_end(json);
 }
 
-/* Writes a transaction that locks or unlocks the key only if `content` is still current. */
-static void ops_make(const struct lock *lock, const char *verb, const struct content *content,
+static void lock_op_write(struct rk_json *json, const struct lock *lock, const char *verb,
+                          const char *key, uint64_t flags, struct rk_bytes value)
+{
+    op_begin(json, verb, key);
+    rk_json_member_u64(json, "Flags", flags);
+    rk_json_name(json, "Value");
+    rk_json_base64(json, value);
+    rk_json_member_text(json, "Session", lock->session);
+    op_end(json);
+}
+
+/* Writes a transaction that locks or unlocks the key. Its first operation unlocks `held`, or without that checks that the
+ * content is still current. */
+static void ops_make(const struct lock *lock, const char *verb, const char *held,
                      struct rk_buf *body)
 {
+    const struct lock_content *content = &lock->content;
+    const bool keeps = held == NULL && lock->value == NULL && content->value.size > 0;
+    const bool publishes = lock->value != NULL && strcmp(verb, "lock") == 0;
     struct rk_json json;
 
     rk_json_init(&json, body, false);
     rk_json_array_begin(&json);
-    op_begin(&json, lock, content->index > 0 ? "check-index" : "check-not-exists");
-    rk_json_member_u64(&json, "Index", content->index);
-    op_end(&json);
-    op_begin(&json, lock, verb);
-    rk_json_member_u64(&json, "Flags", content->flags);
-    rk_json_name(&json, "Value");
-    rk_json_base64(&json, rk_buf_bytes(&content->value));
-    rk_json_member_text(&json, "Session", lock->session);
-    op_end(&json);
+    if (held != NULL) {
+        lock_op_write(&json, lock, "unlock", held, LOCK_FLAGS, rk_bytes_of(""));
+    } else {
+        op_begin(&json, content->index > 0 ? "check-index" : "check-not-exists", lock->key);
+        rk_json_member_u64(&json, "Index", content->index);
+        op_end(&json);
+    }
+    lock_op_write(&json, lock, verb, lock->key, keeps ? content->flags : LOCK_FLAGS,
+                  keeps ? rk_buf_bytes(&content->value)
+                        : rk_bytes_of(publishes ? lock->value : ""));
     rk_json_array_end(&json);
 }
 
@@ -218,23 +266,30 @@ static enum lock_answer ops_answer(const struct client_response *answer)
     return answer->status == HTTP_STATUS_OK ? LOCK_YES : answer_of(answer);
 }
 
-static enum lock_answer key_write_once(struct lock *lock, const char *verb)
+static enum lock_answer ops_send(struct lock *lock, const char *verb, const char *held)
 {
-    struct content content = {.flags = LOCK_FLAGS};
     struct rk_buf body;
 
-    rk_buf_init(&content.value, RK_VALUE_SIZE_MAX);
     rk_buf_init(&body, BODY_SIZE_MAX);
-    enum lock_answer answer = content_read(lock, &content);
-    if (answer == LOCK_YES) {
-        ops_make(lock, verb, &content, &body);
-        call_next(&lock->call, "PUT", "/v1/txn", NULL);
-        request_send(lock, (struct client_request){.body = rk_buf_bytes(&body)});
-        answer = ops_answer(&lock->call.response);
-    }
+    ops_make(lock, verb, held, &body);
+    call_next(&lock->call, "PUT", "/v1/txn", NULL);
+    request_send(lock, (struct client_request){.body = rk_buf_bytes(&body)});
     rk_buf_done(&body);
-    rk_buf_done(&content.value);
-    return answer;
+    lock->content.is_known = false;
+    return ops_answer(&lock->call.response);
+}
+
+/* A holder watches its key, so it can usually unlock it without another read. */
+static enum lock_answer key_write_once(struct lock *lock, const char *verb)
+{
+    enum lock_answer answer = LOCK_YES;
+
+    if (!lock->content.is_known) {
+        call_next(&lock->call, "GET", "/v1/kv/", lock->key);
+        (void)lock_send(lock);
+        answer = content_take(lock);
+    }
+    return answer == LOCK_YES ? ops_send(lock, verb, NULL) : answer;
 }
 
 /* Locks or unlocks the key without overwriting a concurrent write. */
@@ -251,15 +306,36 @@ static enum lock_answer key_write(struct lock *lock, const char *verb)
 }
 
 /* The modify index serves as the fencing token, because it increases with each holder. */
-enum lock_answer lock_take(struct lock *lock)
+static enum lock_answer fence_take(struct lock *lock, enum lock_answer answer)
 {
-    const enum lock_answer answer = key_write(lock, "lock");
     const json_t *done = call_json(&lock->call);
     const json_t *results = json_object_get(done, "Results");
     const json_t *last = json_array_get(results, json_array_size(results) - 1);
 
     lock->fence = reply_take_number(json_object_get(last, "KV"), "ModifyIndex");
     return answer;
+}
+
+enum lock_answer lock_take(struct lock *lock)
+{
+    return fence_take(lock, key_write(lock, "lock"));
+}
+
+enum lock_answer lock_take_for(struct lock *lock, const char *held)
+{
+    return fence_take(lock, ops_send(lock, "lock", held));
+}
+
+/* A retry with a new read could take a lock that was lost in the meantime. */
+void lock_flags_set(struct lock *lock)
+{
+    const struct lock_content *content = &lock->content;
+
+    if (lock->may_lack_flags && content->is_known && content->value.size == 0 &&
+        content->flags != LOCK_FLAGS) {
+        (void)ops_send(lock, "lock", NULL);
+    }
+    lock->may_lack_flags = false;
 }
 
 static enum lock_answer holder_read(struct lock *lock)
@@ -275,17 +351,26 @@ static enum lock_answer holder_read(struct lock *lock)
     if (!is_there) {
         return LOCK_UNCLEAR;
     }
-    return strcmp(holder, lock->session) == 0 ? LOCK_YES : LOCK_NO;
+    if (strcmp(holder, lock->session) != 0) {
+        return LOCK_NO;
+    }
+    (void)content_take(lock);
+    return LOCK_YES;
 }
 
-enum lock_answer lock_look(struct lock *lock, uint64_t wait_ms)
+static void blocking_send(struct lock *lock, uint64_t index, uint64_t wait_ms)
 {
-    call_next(&lock->call, "GET", "/v1/kv/", lock->name);
-    url_number(&lock->call.url, "index", lock->index);
+    url_number(&lock->call.url, "index", index);
     url_number(&lock->call.url, "wait", wait_ms);
     rk_buf_append_text(&lock->call.url, "ms");
     request_send(lock,
                  (struct client_request){.timeout_ms = (uint32_t)wait_ms, .is_blocking = true});
+}
+
+enum lock_answer lock_look(struct lock *lock, uint64_t wait_ms)
+{
+    call_next(&lock->call, "GET", "/v1/kv/", lock->key);
+    blocking_send(lock, lock->index, wait_ms);
     if (client_is_key_missing(&lock->call.response)) {
         lock->index = 0;
         lock->is_free = true;
@@ -294,19 +379,17 @@ enum lock_answer lock_look(struct lock *lock, uint64_t wait_ms)
     return holder_read(lock);
 }
 
-void lock_holder_name(struct lock *lock, char ret[LOCK_HOLDER_SIZE])
+enum lock_answer lock_list(struct lock *lock, const char *prefix, uint64_t *index, uint64_t wait_ms)
 {
-    char holder[LOCK_ID_SIZE];
+    const struct client_response *response = &lock->call.response;
 
-    ret[0] = '\0';
-    lock->index = 0;
-    if (lock_look(lock, 0) == LOCK_NO && !lock->is_free) {
-        reply_take_text(json_array_get(call_json(&lock->call), 0), "Session", holder,
-                        sizeof(holder));
-        call_next(&lock->call, "GET", "/v1/session/info/", holder);
-        request_send(lock, (struct client_request){0});
-        reply_take_text(json_array_get(call_json(&lock->call), 0), "Name", ret, LOCK_HOLDER_SIZE);
-    }
+    call_next(&lock->call, "GET", "/v1/kv/", prefix);
+    url_query(&lock->call.url, "recurse");
+    blocking_send(lock, *index, wait_ms);
+    *index = response->index;
+    return response->status == HTTP_STATUS_OK || client_is_key_missing(response)
+               ? LOCK_YES
+               : answer_of(response);
 }
 
 bool lock_rest(const struct lock *lock, uint64_t rest_ms)
@@ -317,9 +400,7 @@ bool lock_rest(const struct lock *lock, uint64_t rest_ms)
 static enum lock_answer session_end(struct lock *lock)
 {
     call_next(&lock->call, "PUT", "/v1/session/destroy/", lock->session);
-    request_send(lock, (struct client_request){0});
-    return lock->call.response.status == HTTP_STATUS_OK ? LOCK_YES
-                                                        : answer_of(&lock->call.response);
+    return lock_send(lock);
 }
 
 /* Unlocks first, because destroying the session alone would block the key for the lock delay. */

@@ -1,7 +1,8 @@
 /* lock.h -- the requests of `raftkv lock`, which locks a key with a session.
  *
  * Another client can acquire the key no earlier than two TTLs after the session's last renewal. To stay on the safe side,
- * the holder measures that time from when it sent the renewal.
+ * the holder measures that time from when it sent the renewal. If the cluster refuses so short a TTL, an exact session of
+ * twice the TTL has the same lifetime.
  *
  * Thread: the main one. Times are those of rk_boottime_ms(). Memory: lock_done() frees.
  */
@@ -15,6 +16,9 @@
 
 enum { LOCK_ID_SIZE = 64, LOCK_HOLDER_SIZE = 128 };
 
+/* Consul's client libraries recognize a lock by these flags. */
+#define LOCK_FLAGS UINT64_C(3304740253564472344)
+
 enum lock_answer {
     LOCK_YES,
     LOCK_NO,
@@ -22,8 +26,24 @@ enum lock_answer {
     LOCK_REFUSED, /* a permanent failure: see lock->call.response */
 };
 
+/* The key's content, which locking and unlocking must preserve. */
+struct lock_content {
+    struct rk_buf value;
+    uint64_t flags;
+    uint64_t index; /* 0 if the key does not exist */
+    bool is_known;  /* a read has filled this in since the last write */
+};
+
 struct lock {
     const char *name; /* at most RK_KEY_SIZE_MAX bytes */
+    const char *key;  /* the name, unless lock_slots.h has chosen another key */
+    const char
+        *value; /* stored while the key is locked, and then removed; NULL keeps the key's value */
+    bool deletes_key;         /* the end of the session deletes a key that it still holds */
+    bool is_exact;            /* the session is an exact one */
+    bool is_session_in_doubt; /* makes a renewal due */
+    bool may_lack_flags;      /* the queue has handed the key over with whatever flags it had */
+    struct lock_content content;
     uint64_t ttl_ms;
     int interrupts[CLIENT_INTERRUPTS_MAX]; /* as in client_request */
     char token[CLIENT_IDEMPOTENCY_KEY_SIZE];
@@ -51,11 +71,25 @@ uint64_t lock_renewal_due_ms(const struct lock *lock);
 /* Locks the key if it is free. After LOCK_YES, lock->fence is the fencing token. */
 enum lock_answer lock_take(struct lock *lock);
 
+/* Like lock_take(), but also unlocks the key `held`, or else does nothing. Does not preserve the content of either key. */
+enum lock_answer lock_take_for(struct lock *lock, const char *held);
+
+/* Gives an empty key LOCK_FLAGS if it may lack them, as lock_take() does. Call it after lock_look() has returned LOCK_YES. */
+void lock_flags_set(struct lock *lock);
+
 /* Waits up to `wait_ms` for the key to change, and returns whether the session holds it. Never returns LOCK_REFUSED. */
 enum lock_answer lock_look(struct lock *lock, uint64_t wait_ms);
 
-/* Gets the name of the session that holds the key, or "" if there is none or the token may not read it. */
-void lock_holder_name(struct lock *lock, char ret[LOCK_HOLDER_SIZE]);
+/* Reads the keys under `prefix` into lock->call, after waiting up to `wait_ms` for a change since *index. Updates *index.
+ * Never returns LOCK_NO. */
+enum lock_answer lock_list(struct lock *lock, const char *prefix, uint64_t *index,
+                           uint64_t wait_ms);
+
+/* Whether the last request failed because the cluster does not know the token or the certificate, as during a rotation. */
+bool lock_is_unauthenticated(const struct lock *lock);
+
+/* Sends the request that call_next() has prepared in lock->call. Never returns LOCK_NO. */
+enum lock_answer lock_send(struct lock *lock);
 
 /* Unlocks the key and destroys the session. Returns false after an interrupt, or after a TTL without a response.
  * The session then expires by itself. */

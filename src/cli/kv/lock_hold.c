@@ -6,13 +6,16 @@
 #include "base/clock.h"
 #include "base/min.h"
 #include "cli/backoff.h"
+#include "cli/connections.h"
+#include "cli/lookup.h"
 #include "cli/process/descendants.h"
 
 enum {
-    REST_MS = 500,      /* pause after a failed request */
-    TURN_MS = 50,       /* pause between reads, in case the key changes often */
-    KILL_MS = 5000,     /* from SIGTERM to SIGKILL, at most */
-    GONE_KILL_MS = 800, /* the same after losing the lock; within the 1 s lock-delay */
+    REST_MS = 500,                 /* pause after a failed request */
+    TURN_MS = 50,                  /* pause between reads, in case the key changes often */
+    KILL_MS = 5000,                /* from SIGTERM to SIGKILL, at most */
+    GONE_KILL_MS = 800,            /* the same after losing the lock; within the 1 s lock-delay */
+    ORPHAN_RELEASE_MS = 15 * 1000, /* how long the supervisor tries to release the lock, at most */
 };
 
 struct holding {
@@ -21,9 +24,15 @@ struct holding {
     struct supervisor supervisor;
     int signal;
     uint64_t stop_until_ms; /* deadline for exiting after SIGTERM; UINT64_MAX if none */
+    uint64_t keep_until_ms;
     bool is_lost;
     const char *advice;
 };
+
+static bool is_user_signal(int signal)
+{
+    return signal == SIGUSR1 || signal == SIGUSR2;
+}
 
 static struct supervisor_order order_make(const struct holding *holding, int signal, bool is_typed)
 {
@@ -33,6 +42,7 @@ static struct supervisor_order order_make(const struct holding *holding, int sig
 
     return (struct supervisor_order){.signal = signal,
                                      .is_typed = is_typed,
+                                     .is_for_command = is_user_signal(signal),
                                      .term_ms = term_ms,
                                      .kill_ms = rk_min_u64(kill_ms, holding->stop_until_ms)};
 }
@@ -51,7 +61,7 @@ static void signals_pass(struct holding *holding)
 
     for (int signal = signals_next(holding->signals, &is_typed); signal != 0;
          signal = signals_next(holding->signals, &is_typed)) {
-        holding->signal = signal;
+        holding->signal = is_user_signal(signal) ? holding->signal : signal;
         if (signal == SIGTERM && holding->stop_until_ms == UINT64_MAX) {
             holding->stop_until_ms = rk_boottime_ms() + holding->lock->ttl_ms;
         }
@@ -84,6 +94,7 @@ static void keep(struct holding *holding)
         lose(holding);
     } else if (answer == LOCK_YES) {
         tell(holding, 0, false);
+        lock_flags_set(lock);
     }
     (void)lock_rest(lock, answer == LOCK_YES ? TURN_MS : jitter_ms(REST_MS));
 }
@@ -101,13 +112,50 @@ static void orphans_kill(struct lock *lock, const struct descendants *orphans)
     }
 }
 
-enum rk_status lock_hold(struct lock *lock, const struct signals *signals, char **argv,
-                         struct lock_held *ret)
+/* Runs in the supervisor. Its signals stay blocked and unread, so they must not interrupt the requests. */
+static void orphan_give_back(void *context)
 {
-    struct holding holding = {.lock = lock, .signals = signals, .stop_until_ms = UINT64_MAX};
+    const struct holding *holding = context;
+
+    if (rk_boottime_ms() >= holding->keep_until_ms) {
+        connections_abandon();
+        lookup_abandon();
+        holding->lock->interrupts[0] = 0;
+        holding->lock->ttl_ms = rk_min_u64(holding->lock->ttl_ms, ORPHAN_RELEASE_MS);
+        (void)lock_give_back(holding->lock);
+    }
+}
+
+bool lock_linger(struct lock *lock, uint64_t until_ms)
+{
+    enum lock_answer answer = LOCK_YES;
+
+    for (uint64_t now_ms = rk_boottime_ms(); now_ms < until_ms && answer != LOCK_NO;
+         now_ms = rk_boottime_ms()) {
+        const uint64_t due_ms = rk_min_u64(
+            answer == LOCK_YES ? lock_renewal_due_ms(lock) : now_ms + jitter_ms(REST_MS), until_ms);
+        if (!lock_rest(lock, due_ms > now_ms ? due_ms - now_ms : 0)) {
+            break;
+        }
+        answer = due_ms < until_ms ? lock_renew(lock) : answer;
+    }
+    return answer != LOCK_NO;
+}
+
+enum rk_status lock_hold(struct lock *lock, const struct signals *signals, char **argv,
+                         uint64_t keep_until_ms, struct lock_held *ret)
+{
+    struct holding holding = {.lock = lock,
+                              .signals = signals,
+                              .stop_until_ms = UINT64_MAX,
+                              .keep_until_ms = keep_until_ms};
     const struct supervisor_order order = order_make(&holding, 0, false);
-    const struct supervisor_command command = {
-        .what = "lock", .argv = argv, .leftovers = SUPERVISOR_AWAIT};
+    const struct supervisor_command command = {.what = "lock",
+                                               .argv = argv,
+                                               .leftovers = SUPERVISOR_AWAIT,
+                                               .on_orphaned = orphan_give_back,
+                                               .context = &holding};
+    const int interrupt = lock->interrupts[0];
     struct descendants orphans = {.first = 0};
 
     descendants_exclude_present(&orphans); /* those of a shell that ran raftkv with exec */
@@ -129,6 +177,7 @@ enum rk_status lock_hold(struct lock *lock, const struct signals *signals, char 
         }
     }
     signals_pass(&holding);
+    lock->interrupts[0] = interrupt;
     lock->interrupts[1] = 0;
     ret->advice = holding.advice;
     ret->signal = holding.signal;

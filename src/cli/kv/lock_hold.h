@@ -17,9 +17,13 @@ struct lock_held {
     const char *advice;              /* for the error that prevented renewal, or NULL */
 };
 
-/* Renews the lock until the command and all its descendants have exited, and forwards signals to them.
+/* Renews the lock until the command and all its descendants have exited, and forwards `signals` to them. If raftkv is killed,
+ * the supervisor gives the lock back once they have exited, unless that is before `keep_until_ms`.
  * Errors: those of supervisor_start() and supervisor_end(). */
 RK_MUST_USE enum rk_status lock_hold(struct lock *lock, const struct signals *signals, char **argv,
-                                     struct lock_held *ret);
+                                     uint64_t keep_until_ms, struct lock_held *ret);
+
+/* Renews the session until `until_ms` or an interrupt. Returns false if the session has ended. */
+bool lock_linger(struct lock *lock, uint64_t until_ms);
 
 #endif

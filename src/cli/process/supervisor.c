@@ -1,6 +1,7 @@
 #include "cli/process/supervisor.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -120,7 +121,9 @@ static void command_stop(struct watch *watch)
 static void order_take(struct watch *watch, const struct supervisor_order *order)
 {
     if (order->signal != 0 && watch->has_ended) {
-        signal_all(watch, SIGTERM); /* background processes may ignore other signals */
+        if (!order->is_for_command || watch->command->leftovers != SUPERVISOR_AWAIT) {
+            signal_all(watch, SIGTERM); /* background processes may ignore other signals */
+        }
     } else if (order->signal == SIGTERM && watch->command->stop_signal != 0) {
         command_stop(watch);
     } else if (order->signal != 0 && !order->is_typed && order->is_for_command) {
@@ -240,6 +243,19 @@ static bool awaits_leftovers(const struct watch *watch)
     return !may_stay && descendants_signal(&watch->descendants, 0) > 0;
 }
 
+/* Whoever reads raftkv's output, or waits for a file lock that it has inherited, must not wait for the supervisor too. */
+static void descriptors_drop(void)
+{
+    const int null = open("/dev/null", O_RDWR | O_CLOEXEC);
+
+    for (int fd = 0; fd <= STDERR_FILENO; fd++) {
+        (void)dup2(null, fd);
+    }
+    for (int fd = STDERR_FILENO + 1; fd < OWN_FDS_MAX; fd++) {
+        (void)close(fd);
+    }
+}
+
 static _Noreturn void supervisor_run(struct watch *watch)
 {
     while (!watch->has_ended || awaits_leftovers(watch)) {
@@ -248,7 +264,11 @@ static _Noreturn void supervisor_run(struct watch *watch)
         events_await(watch);
         wait_notice_print(watch);
     }
-    (void)send(watch->line, &watch->report, sizeof(watch->report), MSG_NOSIGNAL);
+    if (send(watch->line, &watch->report, sizeof(watch->report), MSG_NOSIGNAL) < 0 &&
+        watch->command->on_orphaned != NULL) {
+        descriptors_drop();
+        watch->command->on_orphaned(watch->command->context);
+    }
     _exit(0);
 }
 

@@ -36,6 +36,10 @@ struct supervisor_command {
     enum supervisor_leftovers leftovers;
     /* If set, an order for SIGTERM sends this signal instead, and only to the command. Requires SUPERVISOR_END. */
     int stop_signal;
+    /* If set, runs in the supervisor once all processes have exited, provided that raftkv has died. The supervisor has a copy
+     * of raftkv's memory from the start of the command, but none of its descriptors or threads. */
+    void (*on_orphaned)(void *context);
+    void *context;
 };
 
 /* An instruction to the supervisor. Its deadlines replace the previous ones. */

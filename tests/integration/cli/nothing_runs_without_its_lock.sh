@@ -1,7 +1,6 @@
 #!/bin/bash
 # `raftkv lock` on three nodes. Waiters survive leader kills and a dead address, and no two commands ever overlap.
-# A lock is freed at once when its holder is asked to stop, shortly after its session is destroyed, and by expiry
-# when raftkv is killed.
+# A lock is freed at once when its holder is asked to stop or raftkv is killed, and shortly after its session is destroyed.
 ELECTION_MS=1000
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
@@ -13,15 +12,6 @@ cluster_new 3 --session-ttl-min 1s
 cluster_start
 RAFTKV_ADDR=$(urls)
 export RAFTKV_ADDR
-
-# holds I NAME: succeeds if node I reports the lock as held.
-holds() {
-    http GET "$(url "$1")/v1/kv/$2"
-    case $BODY in
-    *'"Session":'*) return 0 ;;
-    esac
-    return 1
-}
 
 # Each worker creates a directory while it holds the lock. Finding one means that two overlap.
 worker() {
@@ -104,10 +94,10 @@ kill -KILL "$(pgrep -P "$LOCK_PID")"
 wait "$LOCK_PID"
 worker_ended || fail "the worker outlives its killed guard"
 
-lock_start killed 6s
+lock_start killed 1h
 kill -KILL "$LOCK_PID"
 wait "$LOCK_PID"
-holds 1 killed || fail "the lock ended before what it guards"
-wait_for 10 "the worker's end after SIGKILL of raftkv" worker_ended
-"$raftkv" lock killed --wait 120s -- true || fail "the lock of who was killed does not end"
+# shellcheck disable=SC2016
+"$raftkv" lock killed --wait 60s -- sh -c '! kill -0 "$0" 2>/dev/null' "$PID_OF_WORKER" ||
+    fail "after SIGKILL of raftkv, the lock was not released, or before the worker's end"
 finish

@@ -77,6 +77,7 @@ static const struct {
     {"kv log", &args.limit, 100},
     {"kv put", &args.ttl_ms, 0},
     {"lock", &args.ttl_ms, 15000},
+    {"lock", &args.limit, 1},
     {"cluster init", &args.days, 36500},
     {"cluster init", &args.timeout_ms, 300000},
     {"cluster invite", &args.timeout_ms, 15000},

@@ -49,6 +49,43 @@ START_TEST(session_destroy_asks_for_it)
 }
 END_TEST
 
+START_TEST(session_destroy_takes_eight_characters_only_if_they_are_unique)
+{
+    struct http_stub *node = node_start(OK_JSON "[{\"ID\":\"aa010203-1\"},{\"ID\":\"aa010204-1\"},"
+                                                "{\"ID\":\"aa010204-2\"}]");
+
+    ck_assert_int_eq(RUN("session", "destroy", "aa010203"), CLI_DONE);
+    ck_assert_begins(http_stub_request(node), "PUT /v1/session/destroy/aa010203-1 HTTP");
+    ck_assert_str_eq(err_text, "");
+    ck_assert_int_eq(RUN("session", "destroy", "aa010204"), CLI_REFUSED);
+    ck_assert_begins(http_stub_request(node), "GET ");
+    ck_assert_int_eq(RUN("session", "destroy", "aa010205"), CLI_DONE);
+    ck_assert_str_eq(err_text, "raftkv: session destroy: warning: no such session: aa010205\n");
+    http_stub_stop(node);
+}
+END_TEST
+
+/* The node ignores the prefix, as those of 0.8.0 do. */
+START_TEST(locks_lists_holders_delays_and_waiters_under_the_prefix)
+{
+    struct http_stub *node = node_start(
+        OK_JSON "[{\"Key\":\"a\",\"Session\":\"s0\",\"AcquireIndex\":7},"
+                "{\"Key\":\"b/1\",\"Session\":\"s1\",\"SessionName\":\"one\",\"Since\":\"T\","
+                "\"Waiters\":[{\"Session\":\"s2\",\"SessionName\":\"two\"},{\"Session\":\"s3\"}]},"
+                "{\"Key\":\"b/2\",\"DelayMs\":900}]");
+
+    ck_assert_int_eq(RUN("locks", "b/"), CLI_DONE);
+    ck_assert_str_eq(out_text, "KEY\tSTATE\tSINCE\tSESSION\tNAME\n"
+                               "b/1\theld\tT\ts1\tone\n"
+                               "b/1\twaiter 1\t-\ts2\ttwo\n"
+                               "b/1\twaiter 2\t-\ts3\t-\n"
+                               "b/2\tdelay 1s\t-\t-\t-\n");
+    ck_assert_int_eq(RUN("locks", "a", "--json"), CLI_DONE);
+    ck_assert_str_eq(out_text, "[{\"Key\":\"a\",\"Session\":\"s0\",\"AcquireIndex\":7}]\n");
+    http_stub_stop(node);
+}
+END_TEST
+
 START_TEST(txn_sends_what_it_reads_and_prints_what_comes_back)
 {
     struct http_stub *node = node_start(OK_JSON "{\"Results\":[],\"Errors\":null}");
@@ -79,6 +116,8 @@ void lock_tests_add(TCase *tcase)
     tcase_add_test(tcase, session_list_is_a_line_each);
     tcase_add_test(tcase, session_info_of_none_says_no);
     tcase_add_test(tcase, session_destroy_asks_for_it);
+    tcase_add_test(tcase, session_destroy_takes_eight_characters_only_if_they_are_unique);
+    tcase_add_test(tcase, locks_lists_holders_delays_and_waiters_under_the_prefix);
     tcase_add_test(tcase, txn_sends_what_it_reads_and_prints_what_comes_back);
     tcase_add_test(tcase, txn_that_was_rolled_back_says_why);
 }

@@ -14,127 +14,7 @@
 #include "support/http_stub.h"
 #include "support/run.h"
 #include "unit/cli/cli_run.h"
-
-#define ID      "aa010203-0405-0607-0809-0a0b0c0d0e0f"
-#define OK_JSON "HTTP/1.1 200 OK\r\nConnection: close\r\n\r\n"
-#define CREATED OK_JSON "{\"ID\":\"" ID "\"}"
-#define TAKEN                                                                              \
-    OK_JSON "{\"Results\":[{\"KV\":{\"Key\":\"job\",\"ModifyIndex\":5}},{\"KV\":{\"Key\":" \
-            "\"job\",\"ModifyIndex\":4711}}],\"Errors\":null}"
-#define CONFLICT(op)                                     \
-    "HTTP/1.1 409 Conflict\r\nConnection: close\r\n\r\n" \
-    "{\"Results\":null,\"Errors\":[{\"OpIndex\":" op ",\"What\":\"no\"}]}"
-#define HELD   CONFLICT("1")
-#define GONE   "HTTP/1.1 404 Not Found\r\nConnection: close\r\n\r\nSession id not found"
-#define NO_KEY "HTTP/1.1 404 Not Found\r\nX-Consul-Index: 1\r\n\r\n"
-#define UNKNOWN                                                                 \
-    "HTTP/1.1 500 Failed\r\nConnection: close\r\nX-Raftkv-Outcome: unknown\r\n" \
-    "\r\noutcome unknown: leadership was lost in flight"
-#define TURNED_AWAY(why)                                                         \
-    "HTTP/1.1 500 Failed\r\nConnection: close\r\nX-Raftkv-Outcome: not-done\r\n" \
-    "\r\n" why
-#define LEADERLESS  TURNED_AWAY("No cluster leader")
-#define STOPPING    TURNED_AWAY("this node is stopping; ask another one")
-#define HELD_BY(id) OK_JSON "[{\"Key\":\"job\",\"ModifyIndex\":5,\"Session\":\"" id "\"}]"
-#define SESSION                                                  \
-    OK_JSON "[{\"ID\":\"" ID "\",\"Name\":\"\",\"Node\":\"n1\"," \
-            "\"TTL\":\"15s\",\"Behavior\":\"release\"}]"
-
-enum { RULES_MAX = 16, LOG_SIZE = 256 * 1024, DEADLINE_MS = 20 * 1000, LATE_TTL_MS = 2000 };
-
-/* The response to requests that contain `part`. The first matching rule applies. */
-struct rule {
-    const char *part;
-    const char *answer;
-    uint32_t times; /* maximum number of uses; 0: unlimited */
-    /* Called before the answer is given. */
-    void (*before)(void);
-};
-
-/* Default rules: the node grants the lock to every caller. */
-static const struct rule obliging[] = {
-    {.part = "/session/create", .answer = CREATED},
-    {.part = "GET /v1/kv/job HTTP", .answer = NO_KEY},
-    {.part = "\"lock\"", .answer = TAKEN},
-    {.part = "?index=", .answer = HELD_BY(ID)},
-    {.part = "/session/renew/", .answer = SESSION},
-    {.part = "\"unlock\"", .answer = TAKEN},
-    {.part = "/session/destroy/", .answer = OK_TRUE},
-};
-
-static struct rule rules[RULES_MAX];
-static char requests[LOG_SIZE]; /* all requests received, concatenated */
-static char path[64];           /* a file that the command may write to */
-
-static const char *rule_answer(void *context, const char *request)
-{
-    const size_t used = strlen(requests);
-
-    (void)context;
-    ck_assert_uint_lt(used + strlen(request), sizeof(requests));
-    memcpy(requests + used, request, strlen(request) + 1);
-    for (struct rule *rule = rules; rule->part != NULL; rule++) {
-        if (strstr(request, rule->part) == NULL || rule->times == UINT32_MAX) {
-            continue;
-        }
-        rule->times = rule->times == 1 ? UINT32_MAX : rule->times - (rule->times > 0);
-        if (rule->before != NULL) {
-            rule->before();
-        }
-        return rule->answer;
-    }
-    return "";
-}
-
-/* `special` takes precedence over the default rules and ends with an empty rule. */
-static struct http_stub *lock_node_start(const struct rule *special)
-{
-    uint32_t count = 0;
-
-    for (; special[count].part != NULL; count++) {
-        rules[count] = special[count];
-    }
-    ck_assert_uint_lt(count + sizeof(obliging) / sizeof(obliging[0]), RULES_MAX);
-    memcpy(rules + count, obliging, sizeof(obliging));
-    (void)snprintf(path, sizeof(path), "/tmp/test_cli_lock-XXXXXX");
-    close(mkstemp(path));
-    struct http_stub *stub = http_stub_start_with(rule_answer, NULL);
-    (void)snprintf(addr, sizeof(addr), "http://127.0.0.1:%u", http_stub_port(stub));
-    return stub;
-}
-
-static void lock_node_stop(struct http_stub *node)
-{
-    http_stub_stop(node);
-    (void)unlink(path);
-}
-
-#define OBLIGING ((const struct rule[]){{.part = NULL}})
-
-/* Returns the PID in the file, or 0 if it has no complete line yet. */
-static pid_t pid_read(void)
-{
-    char line[32] = "";
-    FILE *file = fopen(path, "r");
-
-    ck_assert_ptr_nonnull(file);
-    if (fgets(line, sizeof(line), file) == NULL || strchr(line, '\n') == NULL) {
-        line[0] = '\0';
-    }
-    (void)fclose(file);
-    return (pid_t)strtol(line, NULL, 10);
-}
-
-static pid_t pid_await(void)
-{
-    const uint64_t until_ms = rk_monotonic_ms() + DEADLINE_MS;
-
-    while (pid_read() == 0) {
-        ck_assert_uint_lt(rk_monotonic_ms(), until_ms);
-        (void)poll(NULL, 0, 5);
-    }
-    return pid_read();
-}
+#include "unit/cli/process/lock_node.h"
 
 /* Delays a response until the command has started. */
 static void worker_await(void)
@@ -360,13 +240,6 @@ START_TEST(time_to_end_is_not_prolonged)
 }
 END_TEST
 
-static void clock_await(uint64_t time_ms)
-{
-    while (rk_boottime_ms() < time_ms) {
-        (void)poll(NULL, 0, 1);
-    }
-}
-
 /* Delays the response until the session could have expired. */
 static void late(void)
 {
@@ -535,6 +408,38 @@ START_TEST(nothing_runs_on_when_raftkv_is_killed)
 }
 END_TEST
 
+static _Atomic int released_state; /* 1: after the worker's end; 2: before it */
+
+static void release_record(void)
+{
+    released_state = runs(pid_read()) ? 2 : 1;
+}
+
+/* The worker ignores SIGTERM, and so outlives raftkv until the guard kills it. */
+START_TEST(guard_releases_the_lock_only_after_the_last_descendant)
+{
+    struct http_stub *node = lock_node_start((const struct rule[]){
+        {.part = "\"unlock\"", .answer = TAKEN, .before = release_record}, {.part = NULL}});
+    const uint64_t until_ms = rk_monotonic_ms() + DEADLINE_MS;
+    const pid_t pid = fork();
+
+    if (pid == 0) {
+        _exit((int)RUN(
+            "lock", "job", "--ttl", "2s", "--", "sh", "-c",
+            "sh -c 'trap \"\" TERM; echo $$ >\"$0\"; exec tail -f /dev/null' \"$0\" & wait", path));
+    }
+    (void)pid_await();
+    (void)kill(pid, SIGKILL);
+    ck_assert_int_eq(waitpid(pid, NULL, 0), pid);
+    while (released_state == 0) {
+        ck_assert_uint_lt(rk_monotonic_ms(), until_ms);
+        (void)poll(NULL, 0, 5);
+    }
+    ck_assert_int_eq(released_state, 1);
+    lock_node_stop(node);
+}
+END_TEST
+
 /* Ctrl-Z stops raftkv and the shell; the worker is in another process group. */
 START_TEST(nothing_runs_on_when_raftkv_is_stopped)
 {
@@ -560,26 +465,6 @@ START_TEST(nothing_runs_on_when_raftkv_is_stopped)
     lock_node_stop(node);
 }
 END_TEST
-
-/* Reads what a terminal shows until `text` is among it. */
-static void shown_await(int terminal, const char *text)
-{
-    static char shown[4096];
-    const uint64_t until_ms = rk_monotonic_ms() + DEADLINE_MS;
-    size_t size = 0;
-
-    shown[0] = '\0';
-    while (strstr(shown, text) == NULL) {
-        struct pollfd news = {.fd = terminal, .events = POLLIN};
-        ck_assert_msg(rk_monotonic_ms() < until_ms, "no \"%s\" in: %s", text, shown);
-        if (poll(&news, 1, 100) > 0) {
-            const ssize_t got = read(terminal, shown + size, sizeof(shown) - 1 - size);
-            ck_assert_msg(got > 0, "no \"%s\" in: %s", text, shown);
-            size += (size_t)got;
-            shown[size] = '\0';
-        }
-    }
-}
 
 /* The command reads the terminal directly and gets one SIGINT per Ctrl-C. raftkv forwards signals in
  * order, so a duplicate would arrive before the SIGTERM. */
@@ -641,7 +526,7 @@ START_TEST(lock_tells_why_it_cannot_be_had)
                    "Invalid Session TTL '1000000', must be between [10s=24h0m0s]");
 
     ck_assert_int_eq(RUN("lock", "job", "--ttl", "1ms", "--", "true"), CLI_REFUSED);
-    ck_assert_str_eq(err_text, "raftkv: lock: --ttl 1ms: must be from 10s to 24h0m0s\n");
+    ck_assert_str_eq(err_text, "raftkv: lock: --ttl 1ms: must be from 5s to 24h0m0s\n");
     ck_assert_int_eq(RUN("lock", "job", "--", "true"), CLI_REFUSED);
     ck_assert_contains(err_text, "--ttl 15s (the default): must be");
     ck_assert_int_eq(RUN("lock", "job"), CLI_USAGE);
@@ -652,6 +537,7 @@ END_TEST
 
 TEST_SUITE(lock)
 {
+    tcase_add_test(tcase, guard_releases_the_lock_only_after_the_last_descendant);
     tcase_add_test(tcase, lock_runs_the_command_with_its_fence_and_passes_its_status_on);
     tcase_add_test(tcase, lock_names_the_variable_of_the_fence);
     tcase_add_test(tcase, lock_says_as_a_shell_that_a_command_cannot_be_started);

@@ -1,0 +1,79 @@
+/* raftkv locks: lists the holders, lock delays and waiters of locks. */
+#include <string.h>
+
+#include "cli/call.h"
+#include "cli/output.h"
+
+/* `party` is the lock itself or one of its waiters. */
+static void line_append(struct rk_buf *buf, const json_t *lock, const char *state,
+                        const json_t *party)
+{
+    reply_append_cell(buf, lock, "Key", '\t');
+    rk_buf_printf(buf, "%s\t", state);
+    reply_append_cell(buf, party, "Since", '\t');
+    reply_append_cell(buf, party, "Session", '\t');
+    reply_append_cell(buf, party, "SessionName", '\n');
+}
+
+static void lock_append(struct rk_buf *buf, const json_t *lock)
+{
+    const json_t *waiters = json_object_get(lock, "Waiters");
+    const uint64_t delay_ms = (uint64_t)json_integer_value(json_object_get(lock, "DelayMs"));
+    char delay[OUTPUT_DURATION_SIZE];
+    char state[OUTPUT_DURATION_SIZE + 16];
+
+    if (*reply_text(lock, "Session") != '\0') {
+        line_append(buf, lock, "held", lock);
+    }
+    if (delay_ms > 0) {
+        output_duration((delay_ms + 999) / 1000, delay);
+        (void)snprintf(state, sizeof(state), "delay %s", delay);
+        line_append(buf, lock, state, NULL);
+    }
+    for (size_t i = 0; i < json_array_size(waiters); i++) {
+        (void)snprintf(state, sizeof(state), "waiter %zu", i + 1);
+        line_append(buf, lock, state, json_array_get(waiters, i));
+    }
+}
+
+/* An older server ignores the parameters, with a warning that would not help the user. */
+static json_t *locks_select(const json_t *locks, const char *prefix)
+{
+    json_t *selected = json_array();
+
+    for (size_t i = 0; i < json_array_size(locks); i++) {
+        json_t *lock = json_array_get(locks, i);
+        if (rk_bytes_has_prefix(reply_bytes(lock, "Key"), rk_bytes_of(prefix))) {
+            (void)json_array_append(selected, lock);
+        }
+    }
+    return selected;
+}
+
+enum cli_exit cmd_locks(struct cli *cli, const struct args *args)
+{
+    const char *given = args->words_count > 1 ? args->words[1] : "";
+    const char *prefix = given + strspn(given, "/");
+    struct call call = call_begin(cli, "GET", "/v1/locks", NULL);
+
+    url_query(&call.url, "unheld");
+    url_parameter(&call.url, "prefix", *prefix != '\0' ? prefix : NULL);
+    call.response.hides_warnings = true;
+    const json_t *locks = call_fetch(&call);
+    if (locks == NULL) {
+        return call_end(&call, CLI_REFUSED);
+    }
+    if (!json_is_array(locks)) {
+        return call_end(&call, cli_fail(cli, CLI_REFUSED, "the response is not a list of locks"));
+    }
+    json_t *selected = locks_select(locks, prefix);
+    if (cli->json) {
+        (void)json_dumpf(selected, cli->out, JSON_COMPACT);
+        fputc('\n', cli->out);
+    } else {
+        (void)reply_print_table(cli, "KEY\tSTATE\tSINCE\tSESSION\tNAME\n", selected, lock_append);
+    }
+    json_decref(selected);
+    cli_omission_tell(cli, call.what, &call.response);
+    return call_end(&call, CLI_DONE);
+}

@@ -1,0 +1,117 @@
+#!/bin/bash
+# The options of `raftkv lock` on one node: --limit, --value, --at-least and a short TTL, and the signals for a command.
+# shellcheck source-path=SCRIPTDIR source=../lib.sh
+. "$(dirname "$0")/../lib.sh"
+# shellcheck source-path=SCRIPTDIR source=lock_jobs.sh
+. "$(dirname "$0")/lock_jobs.sh"
+
+cluster_new 1
+cluster_start
+RAFTKV_ADDR=$(urls)
+export RAFTKV_ADDR
+
+# key_has KEY FILTER: the jq FILTER is true for the key's entry, which is null if the key does not exist.
+key_has() {
+    fetch 1 "/v1/kv/$1" | jq -es ".[0][0] | $2" >/dev/null
+}
+
+note "--limit"
+job_start a pool --limit 2
+job_await a
+job_start b pool --limit 2
+job_await b
+job_queue c pool --limit 2
+expect_exit 75 "2 of the 2 slots of pool" lock pool --limit 2 --try -- true
+expect_exit 75 "2 of the 2 slots of pool" lock pool --limit 2 --wait 100ms -- true
+expect_exit 1 "pool is in use with --limit 2" lock pool --limit 3 -- true
+expect_exit 1 "pool is in use with --limit 2" lock pool -- true
+job_has_started c && fail "a third job runs"
+job_end b
+job_await c
+# A slot whose session was destroyed is free again after the lock delay.
+job_queue d pool --limit 2
+must session destroy "$(raftkv locks pool/.slots/1-of-2 | awk -F '\t' 'NR == 2 { print substr($4, 1, 8) }')"
+wait "${JOBS[a]}" && fail "a job has outlived its session"
+job_end d
+job_end c
+expect_order a b c d
+must lock pool --limit 3 -- true
+expect_exit 1 "pool is in use without --limit" lock pool -- raftkv lock pool --limit 2 -- true
+expect_exit 0 "warning: no such session" session destroy 00000000-0000-0000-0000-000000000001
+
+note "simultaneous attempts fill every slot"
+for job in e f g; do
+    job_start "$job" pool --limit 3 --try
+done
+for job in e f g; do
+    job_await "$job"
+done
+for job in e f g; do
+    job_end "$job"
+done
+
+note "values and flags"
+must kv put kept text --flags 7
+must lock kept -- true
+key_has kept '.Flags == 7 and (.Value | @base64d) == "text"' || fail "the lock has changed its key"
+http PUT "$(url 1)/v1/kv/empty"
+job_start h empty
+wait_for 20 "Consul's flags on an empty key" key_has empty '.Session and .Flags > 3e18'
+job_end h
+expect_exit 0 "here" lock leader --value here -- raftkv kv get leader
+key_has leader '.Value == null' || fail "the value has outlived the lock"
+expect_exit 0 "slot" lock pool --limit 2 --value slot -- raftkv kv get pool/.slots/1-of-2
+# Without its guard, raftkv leaves the session as a dead machine would.
+job_start i leader --value dead
+job_await i
+job_start j leader
+kill -KILL "$(pgrep -P "${JOBS[i]}")"
+wait "${JOBS[i]}"
+must session destroy "$(fetch 1 /v1/kv/leader | jq -r '.[0].Session')"
+job_await j
+key_has leader '.Session and .Value == null' || fail "the next holder has inherited the value"
+job_end j
+
+note "--at-least"
+began_ms=$(now_ms)
+expect_exit 3 "" lock short --at-least 500ms -- sh -c 'exit 3'
+[ $(($(now_ms) - began_ms)) -ge 500 ] || fail "the lock was released early"
+job_start k short --at-least 1h
+job_await k
+echo >"$WORK/k.fifo"
+# shellcheck disable=SC2317 # wait_for calls it
+has_no_child() {
+    ! pgrep -P "$1" >/dev/null
+}
+wait_for 20 "the command's end" has_no_child "${JOBS[k]}"
+kill -USR1 "${JOBS[k]}"
+expect_exit 75 "pid ${JOBS[k]}" lock short --try -- true
+kill -TERM "${JOBS[k]}"
+wait "${JOBS[k]}" || fail "a signal has replaced the status of the finished command"
+must lock short --try -- true
+
+note "a short TTL"
+expect_exit 0 '"TTL":"10000ms"' lock brief --ttl 5s -- raftkv session list --json
+expect_exit 0 '"Exact":true' lock brief --ttl 5s -- raftkv session list --json
+expect_exit 1 "must be from 5s" lock brief --ttl 4s -- true
+
+note "SIGUSR1 and SIGUSR2"
+# shellcheck disable=SC2016 # the command's shell expands it
+raftkv lock service -- sh -c 'trap "echo >$0/usr1" USR1; trap "kill \$! && exit 0" USR2; tail -f /dev/null &
+    echo $! >"$0/worker"; while :; do wait; done' "$WORK" &
+service=$!
+CHILDREN+=($!)
+wait_for 20 "the service" test -s "$WORK/worker"
+job_start standby service
+# shellcheck disable=SC2317 # wait_for calls it
+has_session() {
+    raftkv session list | grep -q "pid ${JOBS[$1]}\b"
+}
+wait_for 20 "the standby" has_session standby
+kill -USR1 "$service" "${JOBS[standby]}"
+wait_for 20 "the service's handler" test -s "$WORK/usr1"
+kill -0 "$(cat "$WORK/worker")" || fail "SIGUSR1 has reached a descendant"
+kill -USR2 "$service"
+wait "$service" || fail "the service did not get SIGUSR2"
+job_end standby
+finish
