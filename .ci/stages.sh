@@ -326,6 +326,10 @@ stage_registry() {
     gcc_build all && make_reporting check-registry RUNS=10 SEED=501
 }
 
+stage_locks() {
+    gcc_build all && make_reporting check-locks SEED=1
+}
+
 stage_generators() {
     gcc_build all && make_reporting check-generators
 }
