@@ -6,7 +6,10 @@
 #include "base/clock.h"
 #include "base/min.h"
 
-enum { DELAY_POLL_MS = 250 };
+enum {
+    DELAY_POLL_MS = 250,
+    WAIT_MS = 2000, /* of one listing, so that a silent node does not hold up the queue for long */
+};
 
 void lock_slots_init(struct lock_slots *slots, struct lock *lock, uint32_t limit)
 {
@@ -77,7 +80,7 @@ static enum lock_answer slot_take(struct lock_slots *slots, struct lock *lock, u
 {
     const uint64_t now_ms = rk_boottime_ms();
     const uint64_t due_ms = rk_min_u64(rk_min_u64(lock_renewal_due_ms(lock), until_ms),
-                                       slots->has_delay ? now_ms + DELAY_POLL_MS : UINT64_MAX);
+                                       now_ms + (slots->has_delay ? DELAY_POLL_MS : WAIT_MS));
     bool is_held[LOCK_SLOTS_MAX + 1] = {false};
     /* A wait of 0 would select the server's default. */
     enum lock_answer answer =
