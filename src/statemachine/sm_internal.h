@@ -171,6 +171,10 @@ void sm_queue_deleting_prefix(struct sm *sm, struct rk_bytes prefix);
 void sm_queue_end_session(struct sm *sm, const struct rk_uuid *session);
 /* Serves a bounded number of the queues that are due. */
 void sm_queue_hand_over(struct sm *sm);
+/* Returns the modify index to report for a write of this entry. If a hand-over is about to give the key the same index, it returns
+ * the one before. Otherwise the writer could pass a check-and-set on the next holder's version, and so delete that holder's lock. */
+raft_index sm_queue_reported_index(const struct sm *sm, struct rk_bytes key,
+                                   raft_index modify_index);
 void sm_queue_rebuild(struct sm *sm);
 
 /* sm_catalog.c: cluster members, and the sessions tied to their serfHealth. */

@@ -312,6 +312,19 @@ void sm_queue_hand_over(struct sm *sm)
     }
 }
 
+raft_index sm_queue_reported_index(const struct sm *sm, struct rk_bytes key,
+                                   raft_index modify_index)
+{
+    struct sm_waiter first;
+    struct queue queue;
+    const bool is_handed_over =
+        modify_index == entry_of(sm)->index && queue_get(sm->queues.root, key, &queue) &&
+        queue.due_ms <= now_of(sm) && omap_find(sm->locks.root, key) == NULL &&
+        queue_next(sm->queues.root, &queue, 0, &first);
+
+    return is_handed_over ? modify_index - 1 : modify_index;
+}
+
 void sm_queue_rebuild(struct sm *sm)
 {
     struct queue_key name;

@@ -59,6 +59,12 @@ void sm_txn_registered_append(const struct sm_kv_entry *row, struct rk_buf *buf)
     }
 }
 
+void sm_txn_entry_set_index(struct rk_buf *body, size_t offset, raft_index modify_index)
+{
+    RK_ASSERT(offset + ENTRY_FIXED_SIZE <= body->size);
+    rk_le_put_u64(&body->data[offset + 28], modify_index);
+}
+
 bool sm_txn_next_is_registered(struct rk_bytes rest)
 {
     return rest.size > 0 && (*rest.data & OPTION_REGISTERED) != 0;

@@ -37,6 +37,8 @@ uint64_t sm_txn_cost(uint32_t key_size, uint32_t value_size);
 /* Consumes one entry, which points into the body. Returns false at the end, or at a malformed entry, since
  * the body may come from another node. */
 bool sm_txn_entry_next(struct rk_bytes *rest, struct sm_kv_entry *ret, bool *ret_has_value);
+/* Changes the modify index of the entry that begins at `offset` in the body. */
+void sm_txn_entry_set_index(struct rk_buf *body, size_t offset, raft_index modify_index);
 /* Whether the next entry is a row of the registry: its key and record (registry/key.h). */
 bool sm_txn_next_is_registered(struct rk_bytes rest);
 bool sm_txn_error_next(struct rk_bytes *rest, struct sm_txn_error *ret);

@@ -66,6 +66,7 @@ static void apply(struct sm *sm, const struct sm_place *place, const struct sm_c
         sm_lock_take(sm, place, op, ret);
     } else {
         sm_lock_give_back(sm, place, op, ret);
+        ret->modify_index = sm_queue_reported_index(sm, op->key, ret->modify_index);
     }
 }
 

@@ -204,6 +204,21 @@ static struct rk_bytes *holders_new(const struct sm_command_txn *txn)
                : NULL;
 }
 
+/* Only the whole transaction shows which locks will be handed over. */
+static void indexes_correct(const struct sm *sm, struct rk_buf *body)
+{
+    struct rk_bytes rest = rk_buf_bytes(body);
+    struct sm_kv_entry entry;
+    bool has_value = false;
+
+    for (struct rk_bytes from = rest; sm_txn_entry_next(&rest, &entry, &has_value); from = rest) {
+        if (!sm_txn_next_is_registered(from)) {
+            sm_txn_entry_set_index(body, body->size - from.size,
+                                   sm_queue_reported_index(sm, entry.key, entry.modify_index));
+        }
+    }
+}
+
 static void apply(struct sm *sm, const struct sm_place *place, const struct sm_command *command,
                   struct sm_result *ret)
 {
@@ -228,6 +243,9 @@ static void apply(struct sm *sm, const struct sm_place *place, const struct sm_c
     }
     rk_heap_free(holders);
     RK_ASSERT(!ret->body.overflowed);
+    if (sm->queues.root != NULL) {
+        indexes_correct(sm, &ret->body);
+    }
 }
 
 void sm_txn_read(const struct sm_root *root, const struct sm_command_txn *txn,
