@@ -30,7 +30,7 @@ struct queue_key {
     uint8_t bytes[1 + RK_KEY_SIZE_MAX];
 };
 
-/* A queue exists from its first place until it is empty and its lock is free. */
+/* A queue exists from its first place until it is empty and its lock is available. */
 struct queue {
     struct rk_bytes key;
     raft_index id;

@@ -63,15 +63,15 @@ static void due_move(struct sm *sm, struct queue *queue, uint64_t due_ms)
     }
 }
 
-/* An empty queue stays until its lock is free, because two clients that take turns keep it busy too. The number of such queues is
- * bounded, since the deletion of a prefix visits them. */
+/* An empty queue stays while its lock is held, because two clients that take turns keep it busy too. It also stays during its delay,
+ * which a waiter that asks again must still observe. The number of such queues is bounded, since the deletion of a prefix visits them. */
 static bool queue_is_needed(const struct sm *sm, const struct queue *queue)
 {
     struct queue_key name;
     struct sm_waiter first;
 
     return queue_next(sm->queues.root, queue, 0, &first) ||
-           (omap_find(sm->locks.root, queue->key) != NULL &&
+           ((omap_find(sm->locks.root, queue->key) != NULL || queue->delay_end_ms > now_of(sm)) &&
             rows_count(sm, queue_key_begin(&name, QUEUE_ROW_QUEUE, nothing)) <=
                 SM_QUEUE_PLACES_MAX);
 }

@@ -185,6 +185,18 @@ START_TEST(queue_waits_for_the_delay_of_a_holder_that_did_not_release)
     ck_assert_uint_eq(holder("b"), 4);
 }
 
+START_TEST(delay_after_a_deletion_outlasts_the_last_waiter)
+{
+    join_all("k", "12");
+    (void)delete_key("k");
+    (void)leave("k", 2, 2, false);
+    pass(DELAY_MS - 1);
+    join_all("k", "2");
+    ck_assert_uint_eq(holder("k"), 0);
+    pass(1);
+    ck_assert_uint_eq(holder("k"), 2);
+}
+
 START_TEST(first_waiter_observes_a_delay_that_began_without_a_queue)
 {
     join_all("k", "1");
@@ -457,6 +469,7 @@ TEST_SUITE(sm_queue)
     tcase_add_test(tcase, release_hands_over_in_its_own_entry_and_keeps_the_value);
     tcase_add_test(tcase, transaction_is_not_interrupted_by_a_hand_over);
     tcase_add_loop_test(tcase, queue_waits_for_the_delay_of_a_holder_that_did_not_release, 0, 4);
+    tcase_add_test(tcase, delay_after_a_deletion_outlasts_the_last_waiter);
     tcase_add_test(tcase, first_waiter_observes_a_delay_that_began_without_a_queue);
     tcase_add_test(tcase, only_the_newest_request_ends_a_place);
     tcase_add_loop_test(tcase, hang_up_gives_back_only_a_lock_that_nobody_was_told_of, 0, 4);
