@@ -167,11 +167,10 @@ static void give_up(struct call *call, raft_index index)
 /* The request begins again, so its body is checked against the present token, schemas and apps. */
 static void write_body(struct call *call)
 {
-    call->waiter->step = STEP_WRITE;
     call->may_defer = call->loop->gateway->worker != NULL;
     gateway_request_reset(call, call->request.exchange);
     api_validate_again(&call->api);
-    gateway_submit_as(call, CLIENT_READ);
+    submit(call, STEP_WRITE, CLIENT_READ);
 }
 
 /* call->request.result has the fence. */
@@ -188,16 +187,18 @@ static void acquired(struct call *call)
 
 /* -- what to do next -- */
 
-static bool must_join(const struct call *call, const struct sm_root *root, bool holds)
+/* For a waiter that has a place. One join renews the lease for all of the loop's waiters. If it fails, another waiter tries. */
+static bool must_renew(const struct call *call)
 {
     const struct call_waiter *waiter = call->waiter;
-    const struct sm_command_queue command = command_of(call);
-    struct sm_waiter place;
+    struct gateway_loop *loop = call->loop;
+    const uint64_t now_ms = rk_monotonic_ms();
 
-    return holds || !sm_queue_find(root, command.key, &command.session, &place) ||
-           waiter->owner != call->loop->queue_owner ||
-           waiter->rights_version != rights_version_of(call) ||
-           rk_monotonic_ms() >= call->loop->queue_renewal_ms;
+    if (now_ms >= loop->queue_renewal_ms) {
+        loop->queue_renewal_ms = now_ms + LOOK_MS;
+        return true;
+    }
+    return waiter->owner != loop->queue_owner || waiter->rights_version != rights_version_of(call);
 }
 
 static void deny(struct call *call, const struct sm_root *root, struct http_response *response)
@@ -220,8 +221,11 @@ static void look(struct call *call)
     const bool is_current = index >= call->waiter->joined_index;
     const bool is_allowed = api_is_still_allowed(&call->api, root, &loop->view);
     const raft_index fence = sm_lock_fence(root, command.key, &command.session);
-    const bool is_granted = fence != 0 && sm_queue_grant(root, command.key) == command.ticket;
-    const bool joins = is_current && must_join(call, root, fence != 0);
+    /* If the grant is another request's, a join removes it before the lock is reported. The write of a body does that too. */
+    const bool is_granted = fence != 0 && (sm_queue_grant(root, command.key) == command.ticket ||
+                                           (is_current && call->api.request->body.size > 0));
+    struct sm_waiter place;
+    const bool has_place = sm_queue_find(root, command.key, &command.session, &place);
     struct http_response response;
 
     if (!is_allowed) {
@@ -241,9 +245,7 @@ static void look(struct call *call)
         give_up(call, index);
     } else if (http_server_is_closed(call->request.server)) {
         interrupt(call, RK_NO_LEADER);
-    } else if (joins) {
-        /* This join renews the lease for all of the loop's waiters. If it fails, another tries. */
-        loop->queue_renewal_ms = rk_max_u64(loop->queue_renewal_ms, rk_monotonic_ms() + LOOK_MS);
+    } else if (is_current && (!has_place || must_renew(call))) {
         join(call);
     } else {
         await(call, index, is_current ? LOOK_MS : PAUSE_MS);
@@ -275,7 +277,9 @@ static bool acquire_complete(struct call *call)
     struct client_request *request = &call->request;
     const bool is_write = call->waiter->step == STEP_WRITE;
 
-    if (is_write && may_repeat(call)) {
+    if (is_write && request->kind == CLIENT_READ && has_hung_up(call)) {
+        leave(call);
+    } else if (is_write && may_repeat(call)) {
         write_body(call);
     } else if (is_write && (request->status == RK_UNKNOWN || request->status == RK_NO_LEADER)) {
         interrupt(call, request->status);
