@@ -12,14 +12,21 @@
 #include "cli/settings_text.h"
 #include "cli/transfer.h"
 
-enum { PROXY_ANSWER_MS = 5000, PROXY_PORT_DEFAULT = 8500, TEXT_SIZE = 128 };
+enum { PROXY_ANSWER_MS = 5000, TEXT_SIZE = 128 };
+
+uint16_t own_host_proxy_port_parse(const char *setting)
+{
+    uint64_t port = 0;
+
+    return rk_parse_u64(setting, &port) == RK_OK && port > 0 && port <= UINT16_MAX ? (uint16_t)port
+                                                                                   : NODES_PORT;
+}
 
 /* The port is that from `cluster join`, or else the default. */
 static uint16_t proxy_port(void)
 {
     char path[PATH_MAX];
     char port[sizeof("65535")] = "";
-    uint64_t number = 0;
     struct rk_buf text;
 
     rk_buf_init(&text, SETTINGS_TEXT_SIZE_MAX);
@@ -27,8 +34,7 @@ static uint16_t proxy_port(void)
         (void)settings_text_get(rk_buf_bytes(&text), "PROXY_PORT", port, sizeof(port));
     }
     rk_buf_done(&text);
-    return rk_parse_u64(port, &number) == RK_OK && number <= UINT16_MAX ? (uint16_t)number
-                                                                        : PROXY_PORT_DEFAULT;
+    return own_host_proxy_port_parse(port);
 }
 
 enum verdict { VERDICT_NO_PROXY, VERDICT_PENDING, VERDICT_TAKEN, VERDICT_FREE };

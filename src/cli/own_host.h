@@ -15,6 +15,9 @@
 /* Stores the name of the machine's proxy, or NULL if it has none or has had to give it up. */
 RK_MUST_USE bool own_host_name(struct call *call, const char **ret);
 
+/* Returns the port in the text of the setting PROXY_PORT, or the default if it has none. */
+uint16_t own_host_proxy_port_parse(const char *setting);
+
 /* Whether the proxy at this loopback port goes by `name`, and has confirmed that it is its own. */
 bool own_host_proxy_has_name(uint16_t port, const char *name);
 

@@ -12,12 +12,13 @@
 #include "base/text/parse.h"
 #include "cli/defaults.h"
 #include "cli/durable_file.h"
+#include "cli/own_host.h"
 #include "cli/setup/machine_name.h"
 #include "cli/setup/member_files.h"
 #include "cli/setup/node_process.h"
 #include "cli/setup/requests.h"
 
-enum { DEFAULT_PORT = 8500, REASON_SIZE = 400, COMMAND_LINE_SIZE = 4 * PATH_MAX };
+enum { REASON_SIZE = 400, COMMAND_LINE_SIZE = 4 * PATH_MAX };
 
 static const char unit_name[] = "raftkv-proxy.service";
 static const char drop_in_folder[] = "/etc/systemd/system/raftkv-proxy.service.d";
@@ -211,12 +212,9 @@ static bool lookup_wait(const struct local_proxy *proxy)
 static uint16_t port_recorded(const struct site *site)
 {
     char text[8];
-    uint64_t port = 0;
 
-    return site_setting(site, settings_name, "PROXY_PORT", text, sizeof(text)) &&
-                   rk_parse_u64(text, &port) == RK_OK && port > 0 && port <= UINT16_MAX
-               ? (uint16_t)port
-               : DEFAULT_PORT;
+    return own_host_proxy_port_parse(
+        site_setting(site, settings_name, "PROXY_PORT", text, sizeof(text)) ? text : "");
 }
 
 static bool client_configure(const struct local_proxy *proxy, const char *addresses)
