@@ -69,7 +69,7 @@ container_joins_again() {
 
 must cluster init "n1=$NET.1" --dir m1 >/dev/null
 root=$(cat m1/private/management.token)
-ports_choose 11
+ports_choose 12
 
 note "a copy of a live machine, and a machine that has just rebooted, join again"
 for machine in m3:original m4:rebooted; do
@@ -84,6 +84,10 @@ check_keep original &
 keeper=$!
 CHILDREN+=("$keeper")
 copy m3 m5
+copy m3 m11
+sed -i "s/^PROXY_PORT=.*/PROXY_PORT=$((PORT + 11))/" m11/proxy.env
+pipe m11 stopped '' >m11.said 2>&1 & # its proxy is not running
+stopped_join=$!
 wait_for 20 "the proxy to exit" port_is_free $((PORT + 3))
 setsid -f sh -c 'echo $$ >m3/proxy.pid && exec "$@"' sh "${proxy_command[@]}" >m3/proxy.log 2>&1
 wait_for 20 "the copy's proxy to yield" grep -q 'has the name' m3/proxy.log
@@ -201,11 +205,12 @@ grep -q 'policies are running short' doctor.said || fail "no warning: $(cat doct
 
 note "only the copies have got new names"
 wait "$copy_join" || fail "the copy cannot join: $(cat m3.said)"
+wait "$stopped_join" || fail "the copy without a proxy cannot join: $(cat m11.said)"
 wait "$reboot_join" || fail "the rebooted machine cannot join: $(cat m4.said)"
 wait "$edited_join" || fail "the edited copy cannot join: $(cat m10.said)"
 kill "$keeper"
-for machine in m3:copy m4:rebooted m5:chosen m10:edited; do
+for machine in m3:copy m4:rebooted m5:chosen m10:edited m11:stopped; do
     grep -qx "RAFTKV_PROXY_NODE=${machine#*:}" "${machine%:*}/proxy.env" || fail "$machine: $(cat "${machine%:*}.said")"
 done
-! grep deregister m3.said m5.said m10.said || fail "a copy is told to remove the original's instances"
+! grep deregister m3.said m5.said m10.said m11.said || fail "a copy is told to remove the original's instances"
 machines_finish
