@@ -14,7 +14,8 @@ OLD_RELEASE, OLD_LEVEL = Path(os.environ["OLD_RELEASE"]), int(os.environ["OLD_LE
 HERE = Path(__file__).resolve().parent
 COPIES = 4
 EVIDENCE_LEVEL = 11
-STARTING_LEVEL = min(OLD_LEVEL, 12)  # only a registration beside a standby raises the level further
+APPS_LEVEL_MAX = 12  # the later levels change nothing for apps, and only registrations and locks raise them
+STARTING_LEVEL = min(OLD_LEVEL, APPS_LEVEL_MAX)
 KVLOAD = BUILD / "tests/integration/kvload"
 ACKS = Path("acks")  # the outcome of each write of the load
 
@@ -66,9 +67,6 @@ def make_leader(fleet, node):
         node.request("POST", f"/v1/operator/raft/transfer-leader?id={node.name}")
         return node.is_leader()
     wait(f"{node.name} to lead", leads)
-
-
-APPS_LEVEL_MAX = 12  # level 13 changes nothing for apps, and only a registration raises it
 
 
 def feature_level(fleet):
