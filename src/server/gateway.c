@@ -356,6 +356,9 @@ static void begin_to_wait(struct call *call, struct http_exchange *exchange, enu
             submit_wait(call, exchange);
         } else {
             gateway_submit_as(call, CLIENT_READ);
+            if (call->api.queueing == API_QUEUE_TRY_FIRST && call->give_up == NULL) {
+                http_exchange_watch_hangup(exchange); /* for gateway_queue_begin() */
+            }
         }
         return;
     case API_RESPOND:

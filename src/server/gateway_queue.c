@@ -405,6 +405,11 @@ bool gateway_queue_begin(struct call *call)
     if (call->waiter == NULL) {
         waiter_new(call);
     }
+    /* A node that was stopped can find a request whose client left long ago. */
+    if (has_hung_up(call)) {
+        give_up(call, call->loop->view.last_applied);
+        return true;
+    }
     if (call->waiter->step == STEP_WRITE || call->api.queueing == API_QUEUE_TRY_FIRST) {
         return false;
     }
