@@ -38,11 +38,12 @@ struct waiting {
     uint64_t at_least_ms;
     bool is_try;
     bool is_surveyed;
-    bool announces;    /* it has yet to tell a terminal whom it waits for */
-    bool was_free;     /* the key was free after the last failed attempt to lock it */
-    uint64_t until_ms; /* UINT64_MAX: as long as it takes */
-    int signal;        /* that came meanwhile; 0: none */
-    bool is_unguarded; /* something may run on: the lock ends with its session */
+    bool announces;         /* it has yet to tell a terminal whom it waits for */
+    bool was_free;          /* the key was free after the last failed attempt to lock it */
+    uint64_t until_ms;      /* UINT64_MAX: as long as it takes */
+    uint64_t gate_until_ms; /* the end of a single attempt with --limit; 0 before it */
+    int signal;             /* that came meanwhile; 0: none */
+    bool is_unguarded;      /* something may run on: the lock ends with its session */
 };
 
 /* While nothing runs yet, a signal ends it all. */
@@ -166,7 +167,33 @@ static int limit_refused(const struct waiting *waiting)
                     other_limit(waiting));
 }
 
-/* --try joins no queue, which could raise the feature level. It looks first, so that it does not overtake a waiter. */
+/* The response may have waited in the socket while this process was stopped, and the lock may have been lost since. */
+static enum lock_answer turn_take(struct waiting *waiting)
+{
+    struct lock *lock = &waiting->lock;
+    const enum lock_answer answer = lock_queue_take(&waiting->queue, lock, waiting->until_ms);
+
+    if (answer != LOCK_YES || !lock_queue_is_used(&waiting->queue)) {
+        return answer;
+    }
+    lock->index = 0;
+    return lock_look(lock, 0);
+}
+
+/* A single attempt must not wait for long at a gate whose holder has died. */
+static enum lock_answer slot_take(struct waiting *waiting)
+{
+    if (waiting->gate_until_ms == 0) {
+        waiting->gate_until_ms = waiting->is_try ? rk_boottime_ms() + GATE_MS : UINT64_MAX;
+    }
+    const enum lock_answer answer =
+        lock_slots_take(&waiting->slots, &waiting->queue, &waiting->lock,
+                        rk_min_u64(waiting->until_ms, waiting->gate_until_ms));
+    waiting->gate_until_ms = answer == LOCK_NO ? waiting->gate_until_ms : 0;
+    return answer;
+}
+
+/* Without --limit, --try joins no queue, which could raise the feature level. It looks first, so that it does not overtake a waiter. */
 static enum lock_answer attempt(struct waiting *waiting)
 {
     struct lock *lock = &waiting->lock;
@@ -190,17 +217,17 @@ static enum lock_answer attempt(struct waiting *waiting)
         waiting->announces = false;
     }
     if (waiting->limit > 1) {
-        return lock_slots_take(&waiting->slots, &waiting->queue, lock, waiting->until_ms);
+        return slot_take(waiting);
     }
-    return waiting->is_try ? lock_take(lock)
-                           : lock_queue_take(&waiting->queue, lock, waiting->until_ms);
+    return waiting->is_try ? lock_take(lock) : turn_take(waiting);
 }
 
 /* With --limit, a refusal at the gate says nothing about the slots. */
 static bool has_try_failed(const struct waiting *waiting)
 {
-    return waiting->is_try && (waiting->limit == 1 || waiting->slots.is_past_gate ||
-                               lock_survey_is_busy(&waiting->survey));
+    return waiting->is_try &&
+           (waiting->limit == 1 || waiting->slots.is_past_gate ||
+            lock_survey_is_busy(&waiting->survey) || rk_boottime_ms() >= waiting->gate_until_ms);
 }
 
 /* The process may have been paused since the last renewal, and may have lost the lock since it was granted. */

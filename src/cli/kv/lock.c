@@ -323,7 +323,23 @@ enum lock_answer lock_take(struct lock *lock)
 
 enum lock_answer lock_take_for(struct lock *lock, const char *held)
 {
+    lock->gate = held;
     return fence_take(lock, ops_send(lock, "lock", held));
+}
+
+void lock_gate_release(struct lock *lock)
+{
+    if (lock->gate == NULL) {
+        return;
+    }
+    call_next(&lock->call, "GET", "/v1/kv/", lock->gate);
+    (void)lock_send(lock);
+    if (strcmp(reply_text(json_array_get(call_json(&lock->call), 0), "Session"), lock->session) ==
+        0) {
+        call_next(&lock->call, "PUT", "/v1/kv/", lock->gate);
+        url_parameter(&lock->call.url, "release", lock->session);
+        (void)lock_send(lock);
+    }
 }
 
 /* A retry with a new read could take a lock that was lost in the meantime. */

@@ -36,6 +36,7 @@ struct lock_content {
 
 struct lock {
     const char *name; /* at most RK_KEY_SIZE_MAX bytes */
+    const char *gate; /* the key that lock_take_for() has unlocked, or NULL */
     const char *key;  /* the name, unless lock_slots.h has chosen another key */
     const char
         *value; /* stored while the key is locked, and then removed; NULL keeps the key's value */
@@ -84,6 +85,9 @@ enum lock_answer lock_look(struct lock *lock, uint64_t wait_ms);
  * Never returns LOCK_NO. */
 enum lock_answer lock_list(struct lock *lock, const char *prefix, uint64_t *index,
                            uint64_t wait_ms);
+
+/* Unlocks lock->gate if the session holds it again. A late copy of its acquire can cause that, which would hold up all waiters. */
+void lock_gate_release(struct lock *lock);
 
 /* Whether the last request failed because the cluster does not know the token or the certificate, as during a rotation. */
 bool lock_is_unauthenticated(const struct lock *lock);

@@ -61,7 +61,10 @@ static void signals_pass(struct holding *holding)
 
     for (int signal = signals_next(holding->signals, &is_typed); signal != 0;
          signal = signals_next(holding->signals, &is_typed)) {
-        holding->signal = is_user_signal(signal) ? holding->signal : signal;
+        /* systemd can send SIGHUP after SIGTERM, which must not turn the stop into a reload. */
+        if (!is_user_signal(signal) && (signal != SIGHUP || holding->signal == 0)) {
+            holding->signal = signal;
+        }
         if (signal == SIGTERM && holding->stop_until_ms == UINT64_MAX) {
             holding->stop_until_ms = rk_boottime_ms() + holding->lock->ttl_ms;
         }
@@ -95,6 +98,9 @@ static void keep(struct holding *holding)
     } else if (answer == LOCK_YES) {
         tell(holding, 0, false);
         lock_flags_set(lock);
+    }
+    if (answer == LOCK_YES && now_ms >= due_ms) {
+        lock_gate_release(lock);
     }
     (void)lock_rest(lock, answer == LOCK_YES ? TURN_MS : jitter_ms(REST_MS));
 }
@@ -137,7 +143,8 @@ bool lock_linger(struct lock *lock, uint64_t until_ms)
         if (!lock_rest(lock, due_ms > now_ms ? due_ms - now_ms : 0)) {
             break;
         }
-        answer = due_ms < until_ms ? lock_renew(lock) : answer;
+        lock->index = 0;
+        answer = due_ms < until_ms ? lock_renew(lock) : lock_look(lock, 0);
     }
     return answer != LOCK_NO;
 }

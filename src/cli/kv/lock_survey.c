@@ -14,7 +14,8 @@ static void key_count(struct lock_survey *survey, const struct lock *lock, const
     const uint64_t delay_ms = reply_take_number(entry, "DelayMs");
 
     if (limit != survey->limit) {
-        survey->other_limit = *holder != '\0' ? limit : survey->other_limit;
+        /* A key without a holder is listed only for its waiters or its lock delay. */
+        survey->other_limit = limit;
     } else if (strcmp(holder, lock->session) == 0) {
         survey->is_own = true;
     } else if (*holder != '\0') {

@@ -50,6 +50,34 @@ for job in e f g; do
     job_end "$job"
 done
 
+note "a gate that is not passed on"
+http PUT "$(url 1)/v1/session/create" -d '{"LockDelay": "60s"}'
+stuck=$(jq -r .ID <<<"$BODY")
+http PUT "$(url 1)/v1/kv/gated/.slots/next?acquire=$stuck"
+expect_exit 75 "" lock gated --limit 2 --ttl 1h --try -- true
+http PUT "$(url 1)/v1/kv/delayed?acquire=$stuck"
+must session destroy "$stuck"
+expect_exit 1 "delayed is in use without --limit" lock delayed --limit 2 -- true
+# A late copy of its request has given the gate to the holder of a slot.
+job_start late again --limit 2 --ttl 5s
+job_await late
+http PUT "$(url 1)/v1/kv/again/.slots/next?acquire=$(fetch 1 /v1/kv/again/.slots/1-of-2 | jq -r '.[0].Session')"
+[ "$BODY" = true ] || fail "the gate is not free: $BODY"
+must lock again --limit 2 --wait 60s -- true
+job_end late
+
+note "a waiter that was stopped does not start with a lock that it has lost"
+job_start first paused
+job_await first
+job_queue stopped paused --ttl 1h
+kill -STOP "${JOBS[stopped]}"
+job_end first
+wait_for 20 "the hand-over" key_has paused .Session
+must session destroy "$(fetch 1 /v1/kv/paused | jq -r '.[0].Session')"
+kill -CONT "${JOBS[stopped]}"
+wait "${JOBS[stopped]}" && fail "a waiter has outlived its session"
+job_has_started stopped && fail "a command has started without its lock"
+
 note "values and flags"
 must kv put kept text --flags 7
 must lock kept -- true
@@ -89,6 +117,18 @@ expect_exit 75 "pid ${JOBS[k]}" lock short --try -- true
 kill -TERM "${JOBS[k]}"
 wait "${JOBS[k]}" || fail "a signal has replaced the status of the finished command"
 must lock short --try -- true
+
+# shellcheck disable=SC2016 # the command's shell expands it
+raftkv lock short --at-least 1h -- bash -c 'trap "echo >$0/term" TERM; trap exit HUP; echo >$0/ready; while :; do read -rt 0.1 _; done <>"$0/k.fifo"' "$WORK" &
+unit=$!
+CHILDREN+=($!)
+wait_for 20 "the command" test -s "$WORK/ready"
+kill -TERM "$unit"
+wait_for 20 "its SIGTERM" test -s "$WORK/term"
+kill -HUP "$unit"
+must lock short --wait 20s -- true
+wait "$unit"
+expect_exit 0 "lost before" lock short --at-least 500ms -- raftkv kv delete short
 
 note "a short TTL"
 expect_exit 0 '"TTL":"10000ms"' lock brief --ttl 5s -- raftkv session list --json
