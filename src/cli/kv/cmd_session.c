@@ -82,7 +82,8 @@ enum cli_exit cmd_session_destroy(struct cli *cli, const struct args *args)
     const enum cli_exit result =
         call_run(call_begin(cli, "PUT", "/v1/session/destroy/", *id != '\0' ? id : given), NULL);
     if (result == CLI_DONE && is_missing) {
-        cli_note(cli, "warning: no such session: %s", given);
+        cli_note(cli, "warning: no such session: %s%s", given,
+                 strlen(given) < SHORT_ID_SIZE ? " (an abbreviation needs eight characters)" : "");
     }
     return result;
 }
