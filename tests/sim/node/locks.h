@@ -41,6 +41,7 @@ struct hold_model {
     bool is_reported;                    /* a request with `queue` was answered `true` */
     bool is_shared;                      /* a second request of the session has found it held */
     bool is_given_back;
+    bool was_offered; /* the entry went through the queue, even if only lapsed places were in it */
 };
 
 struct place_model {
@@ -57,13 +58,14 @@ struct lease_model {
 /* The lock's queue according to the committed log. Times are cluster times. */
 struct queue_model {
     bool is_supported; /* a join is committed, so the cluster has the feature level */
-    bool exists;       /* from the first wait until nobody waits and the lock is free */
+    bool exists;       /* from the first wait until nobody waits and the lock is available */
     struct place_model places[PLACES_MAX];
     uint32_t count;
     struct lease_model leases[LEASES_MAX];
     uint32_t leases_count;
     uint64_t granted_ticket; /* the request that may give the lock back; 0: none */
     uint64_t due_ms;         /* no hand-over happens before this time */
+    uint64_t delay_end_ms;   /* of a lock delay that began while the queue existed */
     uint64_t busy_since_ms;
     bool is_wanted; /* by a client without `queue` */
 };

@@ -269,6 +269,11 @@ void oracle_lock_claimed(struct op *op)
     if (op->kind == OP_QUEUE) {
         return; /* see oracle_queue_claimed() */
     }
+    /* A release that hands the lock over reports the index before its own, which is the next holder's version. */
+    if (op->kind == OP_RELEASE && op->accepted &&
+        world->committed[op->log_index].hold.was_offered) {
+        op->witness++;
+    }
     const raft_index index = op->accepted ? op->witness : op->log_index;
     op->is_withheld = is_withheld(world, op);
     if (op->is_withheld) {

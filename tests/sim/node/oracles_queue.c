@@ -50,11 +50,25 @@ static bool has_lapsed(struct queue_model *queue, const struct place_model *plac
     return lease_of(queue, place->owner)->until_ms <= now_ms;
 }
 
+/* Forgets the history of a queue that is no longer needed. */
+static void tidy(struct world *world)
+{
+    struct queue_model *queue = &world->queue;
+
+    if (world->lock_holder == NULL && queue->count == 0 && queue->delay_end_ms <= world->time_ms) {
+        queue->exists = false;
+        queue->due_ms = 0;
+        queue->busy_since_ms = 0;
+        queue->is_wanted = false;
+    }
+}
+
 /* A queue that has been busy for long leaves the lock free for a moment. */
 static void schedule(struct world *world, uint64_t now_ms)
 {
     struct queue_model *queue = &world->queue;
 
+    queue->delay_end_ms = world->lock_delay_ms;
     queue->due_ms = rk_max_u64(now_ms, world->lock_delay_ms);
     if (queue->busy_since_ms == 0) {
         queue->busy_since_ms = now_ms;
@@ -82,8 +96,9 @@ void oracle_queue_holder_changed(struct world *world, const struct rk_frame *fra
         return;
     }
     world->committed[world->lock_fence].hold.end_index = frame->index;
-    if (world->queue.count > 0) {
+    if (world->queue.exists) {
         schedule(world, frame->time_ms);
+        tidy(world);
     }
 }
 
@@ -101,7 +116,12 @@ void oracle_queue_acquired(struct world *world, const struct session_model *sess
 
 void oracle_queue_session_ended(struct world *world, const struct session_model *session)
 {
-    place_remove(&world->queue, place_of(&world->queue, session));
+    struct place_model *place = place_of(&world->queue, session);
+
+    if (place != NULL) {
+        place_remove(&world->queue, place);
+        tidy(world);
+    }
 }
 
 void oracle_queue_restored(struct world *world, const struct rk_frame *frame)
@@ -124,6 +144,7 @@ static void hand_over(struct world *world, const struct rk_frame *frame)
            frame->time_ms >= rk_max_u64(queue->due_ms, world->lock_delay_ms)) {
         const struct place_model first = queue->places[0];
         place_remove(queue, &queue->places[0]);
+        world->committed[frame->index].hold.was_offered = true;
         if (!has_lapsed(queue, &first, frame->time_ms)) {
             world->lock_holder = first.session;
             world->lock_fence = frame->index;
@@ -188,6 +209,7 @@ static void leave(struct world *world, const struct rk_frame *frame,
 
     if (place != NULL && place->ticket == command->ticket) {
         place_remove(queue, place);
+        tidy(world);
         world->counts->queue_places_left++;
     } else if (world->lock_holder == session && !command->gives_back) {
         report_held(world, command->ticket);
@@ -214,11 +236,8 @@ void oracle_queue_committed(struct world *world, const struct rk_frame *frame,
         }
     }
     hand_over(world, frame);
-    if (world->lock_holder == NULL && queue->count == 0) {
-        queue->exists = false;
-        queue->due_ms = 0;
-        queue->busy_since_ms = 0;
-        queue->is_wanted = false;
+    if (queue->due_ms <= frame->time_ms) {
+        tidy(world);
     }
 }
 
