@@ -82,7 +82,8 @@ struct queue queue_read(const struct omap_entry *row)
                           .due_ms = row->flags,
                           .delay_end_ms = rk_le_u64(row->value.data),
                           .busy_since_ms = rk_le_u64(row->value.data + 8),
-                          .is_wanted = row->value.data[16] != 0};
+                          .is_wanted = row->value.data[16] != 0,
+                          .gaps_count = row->value.data[17]};
 }
 
 bool queue_get(const struct omap_node *rows, struct rk_bytes key, struct queue *ret)

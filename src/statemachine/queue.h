@@ -20,6 +20,8 @@ enum {
     SM_QUEUE_BUSY_MS = 3000,
     SM_QUEUE_GAP_MS = 50,
     SM_QUEUE_WANTED_GAP_MS = 1500, /* if such a client was refused since the last gap */
+    /* Gaps in a row while such clients are refused. With only one, the quickest of them would take every turn. */
+    SM_QUEUE_GAPS_MAX = 4,
 };
 
 struct sm_waiter {

@@ -7,7 +7,7 @@
  *   'o' owner               nothing                                     the end of the owner's lease
  *   'p' session, queue      u64 ticket, u64 owner, key                  the flags for a new key
  *   'q' key                 u64 delay_end_ms, u64 busy_since_ms,        due_ms
- *                           u8 is_wanted
+ *                           u8 is_wanted, u8 gaps_count
  *   'w' queue, position     session
  *
  * A queue is identified by the create_index of its row 'q', and a place's position is the create_index of its row 'p'. */
@@ -23,7 +23,7 @@ enum queue_row {
     QUEUE_ROW_QUEUE = 'q',
     QUEUE_ROW_WAITER = 'w',
 };
-enum { QUEUE_PLACE_FIXED_SIZE = 16, QUEUE_VALUE_SIZE = 17 };
+enum { QUEUE_PLACE_FIXED_SIZE = 16, QUEUE_VALUE_SIZE = 18 };
 
 struct queue_key {
     uint32_t size;
@@ -38,6 +38,7 @@ struct queue {
     uint64_t delay_end_ms;  /* of the last holder */
     uint64_t busy_since_ms; /* when the lock was first freed since the last gap, or 0 */
     bool is_wanted;         /* an acquire without a queue was refused since the last gap */
+    uint8_t gaps_count;     /* since the last hand-over */
 };
 
 /* Build a row's key in *key, and return all of it. */

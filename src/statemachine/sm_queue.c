@@ -92,6 +92,7 @@ static void queue_store(struct sm *sm, struct queue *queue, uint64_t due_ms)
     rk_le_put_u64(value, queue->delay_end_ms);
     rk_le_put_u64(value + 8, queue->busy_since_ms);
     value[16] = queue->is_wanted;
+    value[17] = queue->gaps_count;
     row_put(sm, (struct omap_entry){.key = key,
                                     .value = {.data = value, .size = sizeof(value)},
                                     .flags = due_ms,
@@ -188,6 +189,15 @@ void sm_queue_refused(struct sm *sm, struct rk_bytes key)
     }
 }
 
+static bool needs_gap(const struct queue *queue, uint64_t now_ms)
+{
+    if (queue->gaps_count > 0) {
+        return queue->is_wanted && queue->gaps_count < SM_QUEUE_GAPS_MAX;
+    }
+    return queue->busy_since_ms != 0 &&
+           now_ms >= sm_time_add(queue->busy_since_ms, SM_QUEUE_BUSY_MS);
+}
+
 void sm_queue_freed(struct sm *sm, struct rk_bytes key, const struct rk_uuid *delayed_by)
 {
     const uint64_t now_ms = now_of(sm);
@@ -205,12 +215,13 @@ void sm_queue_freed(struct sm *sm, struct rk_bytes key, const struct rk_uuid *de
         queue.delay_end_ms = rk_max_u64(queue.delay_end_ms,
                                         sm_time_add(now_ms, sm_session_delay_ms(sm, delayed_by)));
     }
-    if (queue.busy_since_ms == 0) {
-        queue.busy_since_ms = now_ms;
-    } else if (now_ms >= sm_time_add(queue.busy_since_ms, SM_QUEUE_BUSY_MS)) {
+    if (needs_gap(&queue, now_ms)) {
         gap_ms = queue.is_wanted ? SM_QUEUE_WANTED_GAP_MS : SM_QUEUE_GAP_MS;
         queue.busy_since_ms = 0;
         queue.is_wanted = false;
+        queue.gaps_count++;
+    } else if (queue.busy_since_ms == 0) {
+        queue.busy_since_ms = now_ms;
     }
     queue_store(sm, &queue, sm_time_add(rk_max_u64(now_ms, queue.delay_end_ms), gap_ms));
 }
@@ -292,6 +303,7 @@ static void serve(struct sm *sm, struct queue *queue)
     }
     const struct sm_kv_op op = acquire_of(queue->key, &first.session);
     if (first.lapse_ms > now_of(sm) && sm_lock_check(sm, entry_of(sm), &op, NULL, 0) == SM_DONE) {
+        queue->gaps_count = 0;
         queue_store(sm, queue, 0);
         grant(sm, queue->key, &first, &unused);
     } else {

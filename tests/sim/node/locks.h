@@ -67,7 +67,8 @@ struct queue_model {
     uint64_t due_ms;         /* no hand-over happens before this time */
     uint64_t delay_end_ms;   /* of a lock delay that began while the queue existed */
     uint64_t busy_since_ms;
-    bool is_wanted; /* by a client without `queue` */
+    uint32_t gaps_count; /* since the last hand-over */
+    bool is_wanted;      /* by a client without `queue` */
 };
 
 #endif

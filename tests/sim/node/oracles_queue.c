@@ -58,6 +58,7 @@ static void tidy(struct world *world)
     if (world->lock_holder == NULL && queue->count == 0 && queue->delay_end_ms <= world->time_ms) {
         queue->exists = false;
         queue->due_ms = 0;
+        queue->gaps_count = 0;
         queue->busy_since_ms = 0;
         queue->is_wanted = false;
     }
@@ -70,13 +71,16 @@ static void schedule(struct world *world, uint64_t now_ms)
 
     queue->delay_end_ms = world->lock_delay_ms;
     queue->due_ms = rk_max_u64(now_ms, world->lock_delay_ms);
-    if (queue->busy_since_ms == 0) {
-        queue->busy_since_ms = now_ms;
-    } else if (now_ms >= queue->busy_since_ms + SM_QUEUE_BUSY_MS) {
+    if (queue->gaps_count > 0
+            ? queue->is_wanted && queue->gaps_count < SM_QUEUE_GAPS_MAX
+            : queue->busy_since_ms != 0 && now_ms >= queue->busy_since_ms + SM_QUEUE_BUSY_MS) {
+        queue->gaps_count++;
         queue->due_ms += queue->is_wanted ? SM_QUEUE_WANTED_GAP_MS : SM_QUEUE_GAP_MS;
         queue->busy_since_ms = 0;
         queue->is_wanted = false;
         world->counts->queue_gaps++;
+    } else if (queue->busy_since_ms == 0) {
+        queue->busy_since_ms = now_ms;
     }
 }
 
@@ -146,6 +150,7 @@ static void hand_over(struct world *world, const struct rk_frame *frame)
         place_remove(queue, &queue->places[0]);
         world->committed[frame->index].hold.was_offered = true;
         if (!has_lapsed(queue, &first, frame->time_ms)) {
+            queue->gaps_count = 0;
             world->lock_holder = first.session;
             world->lock_fence = frame->index;
             world->lock_delay_ms = 0;

@@ -278,6 +278,23 @@ START_TEST(busy_queue_leaves_a_gap_for_plain_acquires)
     ck_assert_uint_eq(holder("k"), 4);
 }
 
+START_TEST(competing_plain_clients_get_a_few_gaps_in_a_row)
+{
+    join_all("k", "1234");
+    release("k", 1);
+    pass(SM_QUEUE_BUSY_MS);
+    release("k", 2);
+    for (uint32_t i = 0; i < SM_QUEUE_GAPS_MAX; i++) {
+        const uint8_t winner = (uint8_t)(5 + (i % 2));
+        ck_assert(lock_do(SM_KV_LOCK, "k", "", winner).accepted);
+        ck_assert(!lock_do(SM_KV_LOCK, "k", "", (uint8_t)(11 - winner)).accepted);
+        release("k", winner);
+    }
+    ck_assert_uint_eq(holder("k"), 3);
+    release("k", 3);
+    ck_assert_uint_eq(holder("k"), 4);
+}
+
 START_TEST(two_clients_that_take_turns_leave_a_gap_too)
 {
     join_all("k", "12");
@@ -475,6 +492,7 @@ TEST_SUITE(sm_queue)
     tcase_add_loop_test(tcase, hang_up_gives_back_only_a_lock_that_nobody_was_told_of, 0, 4);
     tcase_add_test(tcase, hand_over_skips_the_places_of_an_owner_that_fell_silent);
     tcase_add_loop_test(tcase, busy_queue_leaves_a_gap_for_plain_acquires, 0, 2);
+    tcase_add_test(tcase, competing_plain_clients_get_a_few_gaps_in_a_row);
     tcase_add_test(tcase, two_clients_that_take_turns_leave_a_gap_too);
     tcase_add_test(tcase, queues_are_bounded);
     tcase_add_test(tcase, longest_key_has_a_queue_in_an_image);
