@@ -210,8 +210,12 @@ static enum lock_answer attempt(struct waiting *waiting)
         }
     }
     if (needs_holder && lock_survey_is_busy(&waiting->survey)) {
+        const struct lock_survey *survey = &waiting->survey;
+        /* An attempt that cannot overtake a waiter is still made, because it shows a token that may not lock the key. */
         if (waiting->is_try) {
-            return LOCK_NO;
+            return waiting->limit == 1 && (survey->held_count > 0 || survey->waiters_count == 0)
+                       ? lock_take(lock)
+                       : LOCK_NO;
         }
         lock_survey_print(&waiting->survey, lock, "waiting, because ");
         waiting->announces = false;

@@ -109,14 +109,31 @@ static const struct {
 
 START_TEST(try_says_what_is_in_the_way_and_overtakes_nobody)
 {
-    struct http_stub *node = lock_node_start((const struct rule[]){
-        {.part = "GET /v1/locks?", .answer = obstacles[_i].listing}, {.part = NULL}});
+    struct http_stub *node = lock_node_start(
+        (const struct rule[]){{.part = "GET /v1/locks?", .answer = obstacles[_i].listing},
+                              {.part = "PUT /v1/txn", .answer = HELD},
+                              {.part = NULL}});
+    const bool has_waiters = strstr(obstacles[_i].listing, "Waiters") != NULL;
 
     ck_assert_int_eq(RUN("lock", "job", "--try", "--", "true"), CLI_BUSY);
     ck_assert_str_eq(err_text, obstacles[_i].message);
     lock_node_stop(node);
-    ck_assert_ptr_null(strstr(requests, "\"lock\""));
+    ck_assert(!has_waiters || strstr(requests, "\"lock\"") == NULL);
     ck_assert_ptr_null(strstr(requests, "PUT /v1/locks/"));
+}
+END_TEST
+
+START_TEST(try_reports_a_missing_permission_although_the_lock_is_held)
+{
+    struct http_stub *node = lock_node_start((const struct rule[]){
+        {.part = "GET /v1/locks?", .answer = obstacles[0].listing},
+        {.part = "PUT /v1/txn",
+         .answer = "HTTP/1.1 403 Forbidden\r\nConnection: close\r\n\r\nPermission denied"},
+        {.part = NULL}});
+
+    ck_assert_int_eq(RUN("lock", "job", "--try", "--", "true"), CLI_REFUSED);
+    ck_assert_contains(err_text, "Permission denied");
+    lock_node_stop(node);
 }
 END_TEST
 
@@ -168,6 +185,7 @@ TEST_SUITE(lock_queue)
     tcase_add_test(tcase, command_does_not_start_on_an_old_grant);
     tcase_add_loop_test(tcase, try_says_what_is_in_the_way_and_overtakes_nobody, 0,
                         sizeof(obstacles) / sizeof(obstacles[0]));
+    tcase_add_test(tcase, try_reports_a_missing_permission_although_the_lock_is_held);
     tcase_add_test(tcase, waiter_tells_a_terminal_whom_it_waits_for);
     tcase_add_test(tcase, holder_of_the_gate_refuses_another_limit);
 }
