@@ -312,7 +312,7 @@ static void join_complete(struct call *call)
         (is_over(call) ? leave : join)(call);
     } else if (status == RK_UNKNOWN || status == RK_NO_LEADER) {
         interrupt(call, status);
-    } else if (status == RK_BEHIND && call->api.queueing == API_QUEUE_TRY_FIRST &&
+    } else if (status == RK_BEHIND && call->loop->view.feature_level < SM_QUEUES_LEVEL &&
                !waiter->may_have_place) {
         kv_queue_set_unavailable(&call->api, "?queue is ignored until all members are reachable "
                                              "and support feature level 14");

@@ -58,6 +58,7 @@ enum api_action kv_queue_begin(struct api_call *call, const struct sm_command *a
 {
     const struct sm_kv_op *op = &acquire->op;
     struct sm_kv_entry entry = {.modify_index = 0};
+    struct sm_session session;
 
     if (http_request_header(call->request, PROXY_HEADER) != NULL &&
         http_request_header(call->request, PROXY_QUEUE_HEADER) == NULL) {
@@ -73,11 +74,17 @@ enum api_action kv_queue_begin(struct api_call *call, const struct sm_command *a
     if (call->queueing != API_QUEUE_JOIN && api_waits_for_refresh(call)) {
         return API_READ;
     }
+    const bool exists = sm_kv_get(call->root, op->key, &entry);
+    /* A refused attempt would count as that of a client without a queue, for which the queue then leaves a long gap. */
+    if (call->queueing == API_QUEUE_TRY_FIRST && entry.is_locked &&
+        !rk_uuid_equal(&entry.session, &op->session) &&
+        sm_session_get(call->root, &op->session, &session)) {
+        call->queueing = API_QUEUE_JOIN;
+    }
     if (op->value.size > 0) {
         return validator_propose(call, acquire, (size_t)op->key.size + op->value.size, response);
     }
     call->written_hash = 0;
-    const bool exists = sm_kv_get(call->root, op->key, &entry);
     if (call->queueing != API_QUEUE_JOIN) {
         return keeping_propose(call, *op, &entry, response);
     }
