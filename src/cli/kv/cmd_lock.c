@@ -167,13 +167,15 @@ static int limit_refused(const struct waiting *waiting)
                     other_limit(waiting));
 }
 
-/* The response may have waited in the socket while this process was stopped, and the lock may have been lost since. */
+/* The response may have been held up, for example while this process was stopped, and the lock may have been lost since. Within
+ * one lock delay of the request, no successor can have got it yet. */
 static enum lock_answer turn_take(struct waiting *waiting)
 {
     struct lock *lock = &waiting->lock;
     const enum lock_answer answer = lock_queue_take(&waiting->queue, lock, waiting->until_ms);
 
-    if (answer != LOCK_YES || !lock_queue_is_used(&waiting->queue)) {
+    if (answer != LOCK_YES || !lock_queue_is_used(&waiting->queue) ||
+        rk_boottime_ms() < waiting->queue.sent_ms + LOCK_DELAY_MS) {
         return answer;
     }
     lock->index = 0;

@@ -55,7 +55,7 @@ static void options_set(struct lock *lock, struct client_request options)
     options.timeout_ms += !options.is_blocking && lock->ttl_ms / RENEWALS > ANSWER_MS
                               ? (uint32_t)(lock->ttl_ms / RENEWALS)
                               : ANSWER_MS;
-    options.is_repeatable = true;
+    options.is_repeatable = options.keeps_connection = true;
     memcpy(options.interrupts, lock->interrupts, sizeof(options.interrupts));
     lock->call.request = options;
 }
@@ -108,7 +108,8 @@ static void session_write(const struct lock *lock, struct rk_buf *body)
     if (lock->deletes_key) {
         rk_json_member_text(&json, "Behavior", "delete");
     }
-    rk_json_member_text(&json, "LockDelay", "1s");
+    (void)snprintf(text, sizeof(text), "%ds", LOCK_DELAY_MS / 1000);
+    rk_json_member_text(&json, "LockDelay", text);
     rk_json_member_array_begin(&json, "Checks");
     rk_json_array_end(&json);
     rk_json_object_end(&json);

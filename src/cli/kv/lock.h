@@ -14,7 +14,7 @@
 
 #include "cli/call.h"
 
-enum { LOCK_ID_SIZE = 64, LOCK_HOLDER_SIZE = 128 };
+enum { LOCK_ID_SIZE = 64, LOCK_HOLDER_SIZE = 128, LOCK_DELAY_MS = 1000 };
 
 /* Consul's client libraries recognize a lock by these flags. */
 #define LOCK_FLAGS UINT64_C(3304740253564472344)

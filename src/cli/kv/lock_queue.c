@@ -37,7 +37,8 @@ static void request_send(struct lock_queue *queue, struct lock *lock, uint64_t u
     struct client_request request = {.method = "PUT",
                                      .body = rk_bytes_of(lock->value != NULL ? lock->value : ""),
                                      .timeout_ms = (uint32_t)queue_ms + RESPONSE_MS,
-                                     .is_repeatable = true};
+                                     .is_repeatable = true,
+                                     .keeps_connection = true};
     struct rk_buf url;
 
     if (strcmp(queue->session, lock->session) != 0) {
@@ -53,6 +54,7 @@ static void request_send(struct lock_queue *queue, struct lock *lock, uint64_t u
     memcpy(request.interrupts, lock->interrupts, sizeof(request.interrupts));
     pending_send(&queue->pending, &request);
     rk_buf_done(&url);
+    queue->sent_ms = now_ms;
     queue->repeat_ms = now_ms + (QUEUE_MS / 2);
     queue->skips_count = lock->call.cli->nodes.skips_count;
 }

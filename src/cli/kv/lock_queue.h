@@ -14,6 +14,7 @@
 struct lock_queue {
     struct pending pending;
     char session[LOCK_ID_SIZE]; /* that of the open requests */
+    uint64_t sent_ms;           /* of the newest request */
     uint64_t repeat_ms;         /* when to repeat the request */
     uint64_t skips_count;       /* that of the nodes when the request was sent */
     uint64_t retry_ms;          /* when to try a queue that was unavailable; 0 while it is in use */

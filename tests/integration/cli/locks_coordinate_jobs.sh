@@ -70,13 +70,16 @@ note "a waiter that was stopped does not start with a lock that it has lost"
 job_start first paused
 job_await first
 job_queue stopped paused --ttl 1h
+job_queue successor paused
 kill -STOP "${JOBS[stopped]}"
 job_end first
 wait_for 20 "the hand-over" key_has paused .Session
 must session destroy "$(fetch 1 /v1/kv/paused | jq -r '.[0].Session')"
+job_await successor
 kill -CONT "${JOBS[stopped]}"
 wait "${JOBS[stopped]}" && fail "a waiter has outlived its session"
 job_has_started stopped && fail "a command has started without its lock"
+job_end successor
 
 note "values and flags"
 must kv put kept text --flags 7
