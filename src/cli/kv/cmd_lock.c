@@ -160,11 +160,11 @@ static uint32_t other_limit(const struct waiting *waiting)
 static int limit_refused(const struct waiting *waiting)
 {
     if (other_limit(waiting) == 1) {
-        return cli_fail(waiting->cli, CLI_REFUSED, "%s is in use without --limit",
-                        waiting->lock.name);
+        return (int)cli_fail(waiting->cli, CLI_REFUSED, "%s is in use without --limit",
+                             waiting->lock.name);
     }
-    return cli_fail(waiting->cli, CLI_REFUSED, "%s is in use with --limit %u", waiting->lock.name,
-                    other_limit(waiting));
+    return (int)cli_fail(waiting->cli, CLI_REFUSED, "%s is in use with --limit %u",
+                         waiting->lock.name, other_limit(waiting));
 }
 
 /* The response may have been held up, for example while this process was stopped, and the lock may have been lost since. Within
@@ -261,8 +261,8 @@ static int lock_await(struct waiting *waiting)
             return CLI_DONE;
         }
         if (answer == LOCK_YES && was_late) {
-            return cli_fail(waiting->cli, CLI_REFUSED,
-                            "the cluster responds too slowly for --ttl %s", waiting->ttl);
+            return (int)cli_fail(waiting->cli, CLI_REFUSED,
+                                 "the cluster responds too slowly for --ttl %s", waiting->ttl);
         }
         if (answer == LOCK_YES) {
             was_late = is_late;
