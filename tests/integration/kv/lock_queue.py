@@ -25,8 +25,8 @@ def started(count=1, flags=()):
 
 
 def session(node, token="", **settings):
-    response = node.request("PUT", "/v1/session/create", {"Checks": [], "LockDelay": "0s"} | settings, token=token)
-    return json.loads(response.body)["ID"]
+    body = {"Checks": [], "LockDelay": "0s"} | settings
+    return json.loads(node.request("PUT", "/v1/session/create", body, token=token).body)["ID"]
 
 
 def entry(node, key, token=""):
@@ -96,7 +96,7 @@ def turns_take(node, key, first, line):
     for waiter in line:
         released = release(node, key, first)
         fence, before, first = waiter.fence(), fence, waiter.session
-        check(fence >= released and fence > before, f"fence {fence} after {before} and a release at {released}")
+        check(fence >= released and fence > before, f"fence {fence} after {before} and {released}")
         same(holder(node, key), first)
 
 
@@ -129,7 +129,8 @@ def test_the_place_at_a_crashed_node_lapses_and_the_others_last():
         doomed.kill()
         moved = Waiter(other, "k", moved.session)
         # Listings judge leases by the present time, and `live` has waited for longer than `dead`.
-        wait_for_value("the place to lapse", lambda: waiters(leader, "k"), [live.session, moved.session, last.session])
+        wait_for_value("the place to lapse", lambda: waiters(leader, "k"),
+                       [live.session, moved.session, last.session])
         turns_take(leader, "k", first, [live, moved, last])
         check(holder(leader, "k") != dead.session, "the lapsed place got the lock")
 
@@ -252,8 +253,8 @@ def test_a_revoked_token_loses_its_place():
     with started(1, ["--acl", "on"]) as cluster:
         node = cluster.nodes[0]
         root = json.loads(node.request("PUT", "/v1/acl/bootstrap?insecure-peers").body)["SecretID"]
-        tokens = [json.loads(node.request("PUT", "/v1/acl/token", {"Policies": [{"Name": "global-management"}]},
-                                          token=root).body) for _ in range(2)]
+        body = {"Policies": [{"Name": "global-management"}]}
+        tokens = [json.loads(node.request("PUT", "/v1/acl/token", body, token=root).body) for _ in range(2)]
         first = hold(node, "k", token=root)
         same(node.request("PUT", f"/v1/kv/k?acquire={session(node, root)}&queue=10m").status, 403)
         deleted, demoted = (Waiter(node, "k", token=token["SecretID"]) for token in tokens)
@@ -344,7 +345,8 @@ def test_bad_requests_fail_at_once():
             same(node.request("PUT", f"/v1/kv/k?acquire={own}&{query}").status, 400, query)
         for query in "", f"acquire={own}", "queue=1m":
             same(node.request("PUT", f"/v1/locks/k?{query}", "new").status, 400, query)
-        same(node.request("PUT", "/v1/kv/k?acquire=nobody&queue=10m").headers["X-Raftkv-Error"], "invalid-session")
+        unknown = node.request("PUT", "/v1/kv/k?acquire=nobody&queue=10m")
+        same(unknown.headers["X-Raftkv-Error"], "invalid-session")
         same(value(node, "k"), b"")
         same((node.request("PUT", "/v1/kv/k?queue=jobs", "new").body, value(node, "k")), (b"true", b"new"))
 
