@@ -131,7 +131,8 @@ wait_for 20 "its SIGTERM" test -s "$WORK/term"
 kill -HUP "$unit"
 must lock short --wait 20s -- true
 wait "$unit"
-expect_exit 0 "lost before" lock short --at-least 500ms -- raftkv kv delete short
+# The loss is noticed while the command runs, or else at the end of the wait.
+[[ $(raftkv lock short --at-least 500ms -- raftkv kv delete short 2>&1) == *"short was lost"* ]] || fail "a lost lock is not reported"
 
 note "a short TTL"
 expect_exit 0 '"TTL":"10000ms"' lock brief --ttl 5s -- raftkv session list --json

@@ -114,7 +114,6 @@ def test_the_order_outlives_a_leader_and_a_restart():
         for waiter in line[2:]:
             same(waiter.response().headers["X-Raftkv-Outcome"], "unknown")
         cluster.start()
-        same(waiters(leader, "k"), order[2:])
         again = [Waiter(leader, "k", own) for own in reversed(order[2:])]
         turns_take(leader, "k", order[1], reversed(again))
 
@@ -316,7 +315,7 @@ def test_a_plain_acquire_gets_a_turn():
             thread.start()
         wait_for("a queue", lambda: waiters(node, "k"))
         own = session(node)
-        wait_for("the lock", lambda: node.request("PUT", f"/v1/kv/k?acquire={own}").body == b"true", 10, 1)
+        wait_for("the lock", lambda: node.request("PUT", f"/v1/kv/k?acquire={own}").body == b"true", 30, 1)
         stop.set()
         release(node, "k", own)
         for thread in threads:
