@@ -330,9 +330,9 @@ raft_index sm_queue_reported_index(const struct sm *sm, struct rk_bytes key,
     struct sm_waiter first;
     struct queue queue;
     const bool is_handed_over =
-        modify_index == entry_of(sm)->index && queue_get(sm->queues.root, key, &queue) &&
-        queue.due_ms <= now_of(sm) && omap_find(sm->locks.root, key) == NULL &&
-        queue_next(sm->queues.root, &queue, 0, &first);
+        sm->queues.root != NULL && modify_index == entry_of(sm)->index &&
+        queue_get(sm->queues.root, key, &queue) && queue.due_ms <= now_of(sm) &&
+        omap_find(sm->locks.root, key) == NULL && queue_next(sm->queues.root, &queue, 0, &first);
 
     return is_handed_over ? modify_index - 1 : modify_index;
 }

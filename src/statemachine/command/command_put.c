@@ -104,7 +104,8 @@ void sm_kv_apply_put(struct sm *sm, const struct sm_place *place, const struct s
 
     (void)sm_kv_find(sm, put->key, &old);
     if (cas_holds(put, &old)) {
-        ret->modify_index = sm_kv_write(sm, place, put, &old);
+        ret->modify_index =
+            sm_queue_reported_index(sm, put->key, sm_kv_write(sm, place, put, &old));
     } else {
         ret->modify_index = old.modify_index;
         ret->reason = SM_STALE_INDEX;

@@ -100,7 +100,7 @@ static void apply(struct sm *sm, const struct sm_place *place, const struct sm_c
         &(struct omap_entry){.create_index = 0});
     ttl_follow(sm, place->index, rename);
     sm_kv_remove(sm, place->index, rename->key);
-    ret->modify_index = place->index;
+    ret->modify_index = sm_queue_reported_index(sm, rename->new_key, place->index);
 }
 
 static void show(const struct sm_command *command, struct rk_json *json)

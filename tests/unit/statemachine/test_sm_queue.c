@@ -208,6 +208,25 @@ START_TEST(first_waiter_observes_a_delay_that_began_without_a_queue)
     ck_assert_uint_eq(holder("k"), 3);
 }
 
+START_TEST(write_that_precedes_a_hand_over_cannot_replace_the_holders_version)
+{
+    const struct sm_command rename = {.type = SM_COMMAND_KV_RENAME,
+                                      .rename = {.key = bytes_of("old"), .new_key = bytes_of("k")}};
+    struct sm_command put = {.type = SM_COMMAND_KV_PUT,
+                             .put = {.key = bytes_of("k"), .value = bytes_of("v")}};
+
+    (void)put_key("old", "v");
+    join_all("k", "12");
+    (void)delete_key("k");
+    sm_now_ms += DELAY_MS;
+    put.put.cas = sm_do(sm, ++last_index, _i == 0 ? &put : &rename).modify_index;
+    put.put.has_cas = true;
+    ck_assert_uint_eq(holder("k"), 2);
+    ck_assert_int_eq(sm_do(sm, ++last_index, &put).reason, SM_STALE_INDEX);
+    const struct sm_result later = put_key("k", "w");
+    ck_assert_uint_eq(later.modify_index, later.index);
+}
+
 START_TEST(only_the_newest_request_ends_a_place)
 {
     join_all("k", "123");
@@ -488,6 +507,8 @@ TEST_SUITE(sm_queue)
     tcase_add_loop_test(tcase, queue_waits_for_the_delay_of_a_holder_that_did_not_release, 0, 4);
     tcase_add_test(tcase, delay_after_a_deletion_outlasts_the_last_waiter);
     tcase_add_test(tcase, first_waiter_observes_a_delay_that_began_without_a_queue);
+    tcase_add_loop_test(tcase, write_that_precedes_a_hand_over_cannot_replace_the_holders_version,
+                        0, 2);
     tcase_add_test(tcase, only_the_newest_request_ends_a_place);
     tcase_add_loop_test(tcase, hang_up_gives_back_only_a_lock_that_nobody_was_told_of, 0, 4);
     tcase_add_test(tcase, hand_over_skips_the_places_of_an_owner_that_fell_silent);
