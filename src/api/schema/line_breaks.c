@@ -17,8 +17,10 @@ bool line_breaks_may_be_lost(const struct api_call *call)
     const struct http_request *request = call->request;
 
     return request->method == HTTP_PUT && request->body.size > 0 &&
-           strcmp(call->route->path, "/v1/kv/") == 0 && body_has_type(request, BODY_FORM_TYPE) &&
-           !text_has_byte(request->body, '\n') && !text_has_byte(request->body, '\r');
+           (strcmp(call->route->path, "/v1/kv/") == 0 ||
+            strcmp(call->route->path, "/v1/locks/") == 0) &&
+           body_has_type(request, BODY_FORM_TYPE) && !text_has_byte(request->body, '\n') &&
+           !text_has_byte(request->body, '\r');
 }
 
 static bool is_comment_with_settings(struct rk_bytes text, enum settings_format format)

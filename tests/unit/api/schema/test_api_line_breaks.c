@@ -74,6 +74,15 @@ START_TEST(only_the_content_type_of_a_form_is_suspect)
 }
 END_TEST
 
+START_TEST(body_of_a_queued_acquire_is_checked_too)
+{
+    const struct answer *answer = put(
+        "/v1/locks/base.yaml?queue=1s&acquire=00000000-0000-0000-0000-000000000001", "# pool: 2");
+
+    ck_assert_msg(answer->status == 422 && strstr(answer->body, HINT) != NULL, "%s", answer->body);
+}
+END_TEST
+
 /* Otherwise, defining an app would let anybody block the writes to other people's keys. */
 START_TEST(layer_that_the_definer_could_not_write_only_warns)
 {
@@ -121,6 +130,7 @@ TEST_SUITE(api_line_breaks)
     tcase_add_loop_test(tcase, only_a_settings_file_that_lost_its_settings_is_reported, 0,
                         sizeof(puts_of_one_line) / sizeof(puts_of_one_line[0]));
     tcase_add_test(tcase, only_the_content_type_of_a_form_is_suspect);
+    tcase_add_test(tcase, body_of_a_queued_acquire_is_checked_too);
     tcase_add_test(tcase, layer_that_the_definer_could_not_write_only_warns);
     tcase_add_test(tcase, rejection_has_the_hint_only_where_line_breaks_can_be_the_cause);
 }
