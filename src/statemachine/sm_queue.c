@@ -356,18 +356,13 @@ void sm_queue_rebuild(struct sm *sm)
 static bool report_held(struct sm *sm, const struct sm_command_queue *command,
                         struct sm_result *ret)
 {
-    struct rk_uuid holder;
-    raft_index fence = 0;
+    const struct sm_root root = sm_view(sm);
 
-    if (!sm_lock_holder(sm, command->key, &holder, &fence) ||
-        !rk_uuid_equal(&holder, &command->session)) {
-        return false;
-    }
-    if (queue_grant(sm->queues.root, command->key) != command->ticket) {
+    ret->fence = sm_lock_fence(&root, command->key, &command->session);
+    if (ret->fence != 0 && queue_grant(sm->queues.root, command->key) != command->ticket) {
         grant_remove(sm, command->key);
     }
-    ret->fence = fence;
-    return true;
+    return ret->fence != 0;
 }
 
 /* Returns SM_DONE if the session may have another place or lock, whether or not this lock is free. */
