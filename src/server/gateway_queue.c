@@ -31,9 +31,9 @@ enum queue_step {
 
 struct call_waiter {
     enum queue_step step;
-    uint64_t ticket;
-    uint64_t owner;          /* of the last join */
-    uint64_t rights_version; /* of the token, at the last join */
+    struct sm_command_queue command; /* has the ticket; its key points into `topic` */
+    uint64_t owner;                  /* of the last join */
+    uint64_t rights_version;         /* of the token, at the last join */
     uint64_t until_ms;
     raft_index joined_index; /* of the last join that was applied, or 0 */
     uint32_t unknowns_count;
@@ -41,14 +41,6 @@ struct call_waiter {
     struct http_response *refusal; /* owned, or NULL; it is sent after the leave */
     uint8_t topic[RK_UUID_SIZE + RK_KEY_SIZE_MAX];
 };
-
-static struct sm_command_queue command_of(const struct call *call)
-{
-    struct sm_command_queue command = kv_queue_command(&call->api);
-
-    command.ticket = call->waiter->ticket;
-    return command;
-}
 
 static uint64_t rights_version_of(const struct call *call)
 {
@@ -87,7 +79,7 @@ static void submit(struct call *call, enum queue_step step, enum client_kind kin
 static void join(struct call *call)
 {
     struct call_waiter *waiter = call->waiter;
-    struct sm_command command = {.type = SM_COMMAND_QUEUE_JOIN, .queue = command_of(call)};
+    struct sm_command command = {.type = SM_COMMAND_QUEUE_JOIN, .queue = waiter->command};
 
     command.queue.owner = waiter->owner = call->loop->queue_owner;
     command.queue.is_repeat = waiter->joined_index != 0;
@@ -100,7 +92,7 @@ static void join(struct call *call)
 static void leave(struct call *call)
 {
     struct call_waiter *waiter = call->waiter;
-    struct sm_command command = {.type = SM_COMMAND_QUEUE_LEAVE, .queue = command_of(call)};
+    struct sm_command command = {.type = SM_COMMAND_QUEUE_LEAVE, .queue = waiter->command};
 
     command.queue.gives_back = has_hung_up(call) || waiter->refusal != NULL;
     gateway_request_reset(call, call->request.exchange);
@@ -110,7 +102,7 @@ static void leave(struct call *call)
 
 static void await(struct call *call, raft_index after, uint64_t wait_ms)
 {
-    const uint32_t size = RK_UUID_SIZE + command_of(call).key.size;
+    const uint32_t size = RK_UUID_SIZE + call->waiter->command.key.size;
 
     gateway_request_reset(call, call->request.exchange);
     call->request.wait = (struct client_wait){
@@ -214,7 +206,7 @@ static void look(struct call *call)
 {
     struct gateway_loop *loop = call->loop;
     struct sm_result *result = &call->request.result;
-    const struct sm_command_queue command = command_of(call);
+    const struct sm_command_queue command = call->waiter->command;
     const struct sm_root *root = root_acquire(loop->gateway->board, loop->slots_first);
     const raft_index index = root->last_applied;
     /* A follower gets the result of a join before it has applied the entry. */
@@ -385,7 +377,9 @@ static void waiter_new(struct call *call)
     struct call_waiter *waiter = rk_heap_zalloc(1, sizeof(*waiter));
     const struct sm_command_queue command = kv_queue_command(&call->api);
 
-    waiter->ticket = rk_prng_next(&call->loop->prng) | 1;
+    waiter->command = command;
+    waiter->command.key.data = waiter->topic + RK_UUID_SIZE;
+    waiter->command.ticket = rk_prng_next(&call->loop->prng) | 1;
     /* The millisecond under way counts as over, so the request never ends early. */
     waiter->until_ms = rk_monotonic_ms() + 1 +
                        (uint64_t)(call->api.parameters.queue_ns + NS_PER_MS - 1) / NS_PER_MS;
