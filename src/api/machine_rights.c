@@ -85,7 +85,7 @@ bool machine_rights_show_name(const struct api_access *access, const struct sm_r
     }
     const struct acl_rights *rights = &access->token.rights;
     /* A rule that also covers "/" is a general one. */
-    if (!acl_allows(rights, ACL_SESSION, rk_bytes_of("/holders"), ACL_READ) ||
+    if (!acl_allows(rights, ACL_SESSION, rk_bytes_of(PROXY_HOLDERS_SESSION), ACL_READ) ||
         acl_allows(rights, ACL_SESSION, rk_bytes_of("/"), ACL_READ) ||
         !acl_allows(rights, ACL_KEY, key, ACL_WRITE)) {
         return false;

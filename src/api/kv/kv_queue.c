@@ -8,7 +8,10 @@
 #include "base/frame.h"
 #include "base/heap.h"
 #include "base/net/local_proxy.h"
+#include "statemachine/queue.h"
 #include "statemachine/txn.h"
+
+_Static_assert((int)PROXY_PLACE_MS == SM_QUEUE_LEASE_MS, "a proxy retries while the place lasts");
 
 enum { ACQUIRE_OP = 1 }; /* its position in the transaction of keeping_propose() */
 

@@ -15,7 +15,8 @@ enum api_action kv_queue_begin(struct api_call *call, const struct sm_command *a
 /* Returns the request's key, session and flags. The key is borrowed from the call. */
 struct sm_command_queue kv_queue_command(const struct api_call *call);
 
-/* Replaces call->frame by a join, which the state machine authorizes, or by a leave. */
+/* Replaces call->frame by a join, which the state machine authorizes, or by a leave. Unlike propose(), it needs no
+ * root, and the call holds none at that time. */
 void kv_queue_propose(struct api_call *call, const struct sm_command *command);
 
 /* Turns the result of the frame that kv_queue_begin() made into that of an ordinary acquire, unless it lost a race. */

@@ -36,10 +36,11 @@
 /* Followed by the ID of an instance that the previous machine with the name has left behind. */
 #define PROXY_REPLACED_CHECK "_raftkv_replaced:"
 
-#define PROXY_UNNAMED_POLICY "raftkv-unnamed-machine" /* its tokens may claim one name */
-#define PROXY_MACHINE_POLICY "raftkv-machine-"        /* begins the name of one machine's policy */
-#define PROXY_GROUP_POLICY   "raftkv-machines-"       /* the same for a prefix of host names */
-#define PROXY_SELF_AGENT     "/self" /* an agent rule with this name allows only /v1/agent/self */
+#define PROXY_UNNAMED_POLICY  "raftkv-unnamed-machine" /* its tokens may claim one name */
+#define PROXY_MACHINE_POLICY  "raftkv-machine-"        /* begins the name of one machine's policy */
+#define PROXY_GROUP_POLICY    "raftkv-machines-"       /* the same for a prefix of host names */
+#define PROXY_SELF_AGENT      "/self" /* an agent rule with this name allows only /v1/agent/self */
+#define PROXY_HOLDERS_SESSION "/holders" /* names a session rule: see api/machine_rights.h */
 
 /* A proxy's Idempotency-Key is one of these prefixes, followed by "ID DEADLINE". Older members refuse the spaces. */
 #define PROXY_KEY_FIRST "proxy first "
@@ -53,6 +54,7 @@ enum {
     PROXY_POLICIES_MAX = 3072,
     /* An election can restart it, and twice this must stay below 30 s. */
     PROXY_CHECK_TTL_MS = 13000,
+    PROXY_PLACE_MS = 10000,      /* for which a place in a lock's queue outlasts its member */
     PROXY_KEY_LIFE_MS = 10000,   /* from the first attempt to the deadline */
     PROXY_KEY_PROMPT_MS = 500,   /* a TTL update that is read sooner counts as the only copy */
     PROXY_KEY_WINDOW_MS = 15000, /* for which the result is kept */

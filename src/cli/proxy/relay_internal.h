@@ -7,7 +7,6 @@
 enum {
     PROXY_DEADLINE_MARGIN_MS = 500, /* a new leader's clock can be behind */
     PROXY_PATIENCE_MS = 2400, /* without a usable member; as long as a node waits for a leader */
-    PROXY_PLACE_MS = 10000,   /* for which a place in a lock's queue outlasts its member */
     PROXY_SILENCE_MS = 3000,  /* of a member, for a request that cannot move */
     PROXY_TICK_MS = 50,
     PROXY_LINGERING_MAX = 3,

@@ -41,7 +41,7 @@ static const struct policy unnamed_policy = {PROXY_UNNAMED_POLICY,
 /* api/machine_rights.h describes the rule. It is not in a service's policy, which earlier tokens share. */
 static const struct policy holders_policy = {
     "raftkv-lock-holders", "Lets an invited machine see who holds or waits for its locks",
-    "session \"/holders\" { policy = \"read\" }\n"};
+    "session \"" PROXY_HOLDERS_SESSION "\" { policy = \"read\" }\n"};
 
 struct invite {
     struct site site;
