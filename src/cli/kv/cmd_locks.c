@@ -1,7 +1,9 @@
 /* raftkv locks: lists the holders, lock delays and waiters of locks. */
 #include <string.h>
 
+#include "base/text/slice.h"
 #include "cli/call.h"
+#include "cli/kv/lock_slots.h"
 #include "cli/output.h"
 
 /* `party` is the lock itself or one of its waiters. */
@@ -19,11 +21,16 @@ static void lock_append(struct rk_buf *buf, const json_t *lock)
 {
     const json_t *waiters = json_object_get(lock, "Waiters");
     const uint64_t delay_ms = (uint64_t)json_integer_value(json_object_get(lock, "DelayMs"));
+    /* The holder of a gate still waits for a slot. */
+    const bool is_gate =
+        text_ends_with(reply_bytes(lock, "Key"), LOCK_SLOTS_FOLDER LOCK_SLOTS_GATE);
+    size_t position = 0;
     char delay[OUTPUT_DURATION_SIZE];
     char state[OUTPUT_DURATION_SIZE + 16];
 
     if (*reply_text(lock, "Session") != '\0') {
-        line_append(buf, lock, "held", lock);
+        line_append(buf, lock, is_gate ? "waiter 1" : "held", lock);
+        position += is_gate;
     }
     if (delay_ms > 0) {
         output_duration((delay_ms + 999) / 1000, delay);
@@ -31,7 +38,7 @@ static void lock_append(struct rk_buf *buf, const json_t *lock)
         line_append(buf, lock, state, NULL);
     }
     for (size_t i = 0; i < json_array_size(waiters); i++) {
-        (void)snprintf(state, sizeof(state), "waiter %zu", i + 1);
+        (void)snprintf(state, sizeof(state), "waiter %zu", ++position);
         line_append(buf, lock, state, json_array_get(waiters, i));
     }
 }

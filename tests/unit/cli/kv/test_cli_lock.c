@@ -69,17 +69,21 @@ END_TEST
 START_TEST(locks_lists_holders_delays_and_waiters_under_the_prefix)
 {
     struct http_stub *node = node_start(
-        OK_JSON "[{\"Key\":\"a\",\"Session\":\"s0\",\"AcquireIndex\":7},"
-                "{\"Key\":\"b/1\",\"Session\":\"s1\",\"SessionName\":\"one\",\"Since\":\"T\","
-                "\"Waiters\":[{\"Session\":\"s2\",\"SessionName\":\"two\"},{\"Session\":\"s3\"}]},"
-                "{\"Key\":\"b/2\",\"DelayMs\":900}]");
+        OK_JSON
+        "[{\"Key\":\"a\",\"Session\":\"s0\",\"AcquireIndex\":7},"
+        "{\"Key\":\"b/1\",\"Session\":\"s1\",\"SessionName\":\"one\",\"Since\":\"T\","
+        "\"Waiters\":[{\"Session\":\"s2\",\"SessionName\":\"two\"},{\"Session\":\"s3\"}]},"
+        "{\"Key\":\"b/2\",\"DelayMs\":900},"
+        "{\"Key\":\"b/3/.slots/next\",\"Session\":\"s4\",\"Waiters\":[{\"Session\":\"s5\"}]}]");
 
     ck_assert_int_eq(RUN("locks", "b/"), CLI_DONE);
     ck_assert_str_eq(out_text, "KEY\tSTATE\tSINCE\tSESSION\tNAME\n"
                                "b/1\theld\tT\ts1\tone\n"
                                "b/1\twaiter 1\t-\ts2\ttwo\n"
                                "b/1\twaiter 2\t-\ts3\t-\n"
-                               "b/2\tdelay 1s\t-\t-\t-\n");
+                               "b/2\tdelay 1s\t-\t-\t-\n"
+                               "b/3/.slots/next\twaiter 1\t-\ts4\t-\n"
+                               "b/3/.slots/next\twaiter 2\t-\ts5\t-\n");
     ck_assert_int_eq(RUN("locks", "a", "--json"), CLI_DONE);
     ck_assert_str_eq(out_text, "[{\"Key\":\"a\",\"Session\":\"s0\",\"AcquireIndex\":7}]\n");
     http_stub_stop(node);
