@@ -67,6 +67,8 @@ enum {
     SM_LASTING_FREEZES_LEVEL = 12,
     /* Each client has a share of the idempotency keys. */
     SM_ONCE_CLIENT_LEVEL = 12,
+    /* The highest level to which configuring the key history raises a cluster. */
+    HISTORY_LEVEL_MAX = 12,
 
     /* A standby is not displaced by another role of its server. */
     SM_ROLES_LEVEL = 13,
@@ -74,7 +76,6 @@ enum {
     /* Sessions wait for locks in queues. */
     SM_QUEUES_LEVEL = 14,
 
-    RK_FEATURE_LEVEL_NEW = 12, /* the level of a new cluster */
     RK_FEATURE_LEVEL_MAX = 14, /* the highest level that this version supports */
 };
 

@@ -232,11 +232,11 @@ static bool node_wait(struct init *init, bool is_bootstrapping)
             reply_take_text(status, "not_ready_reason", reason, sizeof(reason));
         }
         if (is_ready && is_bootstrapping) {
-            /* Existing data keeps its level until a command needs a higher one. */
+            /* Existing data keeps its level until a command needs a higher one. A node of 0.8.0 starts below its highest. */
             const bool has_level =
-                init->keeps_data || reply_take_number(status, "feature_level") >=
-                                        rk_min_u64(reply_take_number(status, "feature_level_max"),
-                                                   RK_FEATURE_LEVEL_NEW);
+                init->keeps_data ||
+                reply_take_number(status, "feature_level") >=
+                    rk_min_u64(reply_take_number(status, "feature_level_max"), HISTORY_LEVEL_MAX);
             struct call call = call_begin(site->cli, "GET", "/v1/acl/token/self", NULL);
             is_ready = has_level && requests_send(&call, NULL);
             call_done(&call);

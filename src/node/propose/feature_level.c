@@ -86,18 +86,24 @@ static void set_reason(struct node_feature *feature, const struct member *member
     }
 }
 
-/* The levels above SM_VERSIONS_LEVEL improve the rules of key history, so history uses the highest level that all
- * members support, up to that of a new cluster. */
-static uint32_t best_versions_level(const struct node_context *context,
-                                    const struct node_peers *peers)
+/* Returns the highest level up to `highest` that all members support, but at least `lowest`. */
+static uint32_t best_level(const struct node_context *context, const struct node_peers *peers,
+                           uint32_t lowest, uint32_t highest)
 {
-    uint32_t level = RK_FEATURE_LEVEL_NEW;
+    uint32_t level = highest;
 
-    while (level > SM_VERSIONS_LEVEL &&
-           feature_support(context, peers, level) != FEATURE_SUPPORTED) {
+    while (level > lowest && feature_support(context, peers, level) != FEATURE_SUPPORTED) {
         level--;
     }
     return level;
+}
+
+/* The levels above SM_VERSIONS_LEVEL improve the rules of key history. History stops at HISTORY_LEVEL_MAX, so that
+ * configuring it does not prevent a downgrade to a release of that level. */
+static uint32_t best_versions_level(const struct node_context *context,
+                                    const struct node_peers *peers)
+{
+    return best_level(context, peers, SM_VERSIONS_LEVEL, HISTORY_LEVEL_MAX);
 }
 
 /* Whether the command enables key history, changes its settings without disabling it, or erases a part of
@@ -167,11 +173,7 @@ static uint32_t wanted_level(const struct node_context *context, const struct no
     }
     if (level >= SM_APPS_LEVEL && level < SM_INCONCLUSIVE_LEVEL &&
         (changes_app(command) || is_freeze_of_client(command))) {
-        uint32_t best = SM_INCONCLUSIVE_LEVEL;
-        while (best > level && feature_support(context, peers, best) != FEATURE_SUPPORTED) {
-            best--;
-        }
-        return best;
+        return best_level(context, peers, level, SM_INCONCLUSIVE_LEVEL);
     }
     const uint32_t sparing = sparing_level(context->sm, command);
     return sparing > level && feature_support(context, peers, sparing) == FEATURE_SUPPORTED
@@ -191,8 +193,9 @@ static uint32_t level_to_propose(const struct node_context *context, const struc
         feature_support(context, peers, SM_VERSIONS_LEVEL) != FEATURE_SUPPORTED) {
         return level == SM_VERSIONS_LEVEL ? best_versions_level(context, peers) : level;
     }
-    /* A lower level would tell the followers of a new cluster not to enable key history. */
-    return level > SM_VERSIONS_LEVEL ? level : best_versions_level(context, peers);
+    /* A new cluster has no earlier release to return to. A level below SM_VERSIONS_LEVEL would also tell its followers
+     * not to enable key history. */
+    return best_level(context, peers, SM_VERSIONS_LEVEL, RK_FEATURE_LEVEL_MAX);
 }
 
 enum rk_status feature_admit(struct node_feature *feature, const struct node_context *context,
@@ -260,9 +263,8 @@ void feature_fall_back(const struct node_context *context, const struct node_pee
         sm_displace_level(context->sm, command) == SM_ROLES_LEVEL) {
         (void)downgrade(frame, RK_FEATURE_LEVEL_FIRST);
     }
-    if (cluster_level >= RK_FEATURE_LEVEL_NEW ||
-        (cluster_level >= SM_EVIDENCE_LEVEL &&
-         command_inner_type(command) != SM_COMMAND_REGISTER_KEPT)) {
+    if (cluster_level >= SM_EVIDENCE_LEVEL &&
+        command_inner_type(command) != SM_COMMAND_REGISTER_KEPT) {
         return; /* the usual case: no other command of a higher level has a fallback */
     }
     const uint32_t level = feature_level_of_command(command);

@@ -2,10 +2,11 @@
  *
  * Every message states the highest feature level that its sender can read. The first write that needs more
  * than the cluster's level makes the leader raise it, provided that all members, including learners, are
- * reachable and can read the new level. Until then the cluster can be downgraded.
+ * reachable and can read the new level. Until then the cluster can be downgraded. A new cluster goes
+ * straight to the highest level that all members support.
  *
  * Levels 8 and 9 also change the rules of key history. Instead of level 7, the leader therefore chooses
- * the highest level that all members support, and it raises the cluster to that level when an operator
+ * the highest level up to 12 that all members support, and it raises the cluster to that level when an operator
  * configures key history. Level 10 changes the rules of rollouts, so a change of an app raises the cluster to it if
  * all members support it, and otherwise proceeds at level 9.
  *

@@ -24,6 +24,18 @@ def started(count=1, flags=()):
         yield cluster
 
 
+@contextlib.contextmanager
+def upgraded():
+    """One node that supports queues, in a cluster that is still below their feature level."""
+    with started(1, ["--feature-level-max=13"]) as cluster:
+        node = cluster.nodes[0]
+        node.stop()
+        node.flags.remove("--feature-level-max=13")
+        node.start()
+        cluster.wait_until_ready()
+        yield cluster
+
+
 def session(node, token="", **settings):
     body = {"Checks": [], "LockDelay": "0s"} | settings
     return json.loads(node.request("PUT", "/v1/session/create", body, token=token).body)["ID"]
@@ -196,9 +208,8 @@ def test_a_newer_request_keeps_the_place_and_the_lock():
 
 
 def test_only_a_body_changes_the_value():
-    with started() as cluster:
+    with upgraded() as cluster:
         node = cluster.nodes[0]
-        before = level(node)
         for key in "below-level", "at-level":
             own = session(node)
             node.request("PUT", f"/v1/kv/{key}?flags=7", "kept")
@@ -209,7 +220,7 @@ def test_only_a_body_changes_the_value():
             same((value(node, key), stored["Flags"], stored["Session"]), (b"kept", 7, own))
             node.request("PUT", f"/v1/kv/{key}-new?acquire={own}&queue=1s&flags=9")
             same(entry(node, f"{key}-new")["Flags"], 9)
-            same(level(node), before if key == "below-level" else 14, "the level after free locks")
+            same(level(node), 13 if key == "below-level" else 14, "the level after free locks")
             silent, writer = Waiter(node, key), Waiter(node, key, body="mine")
             same((level(node), value(node, key)), (14, b"kept"))
             node.request("PUT", f"/v1/session/destroy/{own}")
@@ -323,8 +334,9 @@ def test_a_plain_acquire_gets_a_turn():
 
 
 def test_without_a_queue_it_is_a_plain_acquire():
-    for flags, headers in (["--feature-level-max", "13"], {}), ([], {"X-Raftkv-Proxy": "0.8.0"}):
-        with started(1, flags) as cluster:
+    old, new = started(1, ["--feature-level-max", "13"]), upgraded()
+    for start, headers in (old, {}), (new, {"X-Raftkv-Proxy": "0.8.0"}):
+        with start as cluster:
             node = cluster.nodes[0]
             first, path = hold(node, "k"), f"/v1/kv/k?acquire={session(node)}&queue=10m"
             response = node.request("PUT", path, headers=headers)

@@ -39,8 +39,13 @@ doctor_says() {
 python3 "$HERE/checked.py" >"$WORK/ports" &
 CHILDREN+=("$!")
 cluster_new 3 --health-timeout 10m --acl on --acl-default-policy allow
+EXTRA[3]='--feature-level-max 12'
 cluster_start
 catalog_wait
+node_stop 3
+EXTRA[3]=''
+node_start 3
+cluster_wait
 wait_for 10 "the target's ports" test -s "$WORK/ports"
 read -r OPEN _ <"$WORK/ports"
 TARGET=http://127.0.0.1:$OPEN

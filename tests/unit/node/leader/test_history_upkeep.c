@@ -82,6 +82,35 @@ START_TEST(new_cluster_records_its_first_write)
 }
 END_TEST
 
+/* n3 is absent at first, so the leader waits for it before it chooses a level. */
+START_TEST(new_cluster_starts_at_the_highest_common_level)
+{
+    start_new_cluster(0);
+    fixture_peer("n2")->feature_level = RK_FEATURE_LEVEL_MAX;
+    ck_assert_uint_eq(settle(), 0);
+    fixture_peer("n3")->feature_level = (uint32_t)_i;
+    ck_assert_uint_eq(settle(), 2);
+    ck_assert_uint_eq(sm_feature_level(context->sm), (uint32_t)_i);
+    ck_assert(sm_view(context->sm).versions.state.is_enabled);
+}
+END_TEST
+
+/* A leader of 0.8.0 has chosen the level, and was upgraded before it enabled history. */
+START_TEST(new_cluster_keeps_the_level_that_an_earlier_leader_chose)
+{
+    const struct sm_command trim = {.type = SM_COMMAND_VERSIONS_TRIM};
+
+    report_levels(RK_FEATURE_LEVEL_MAX);
+    fixture_peer("n2")->feature_level = RK_FEATURE_LEVEL_MAX;
+    (void)proposals_add_own(proposals, &trim); /* raises the level */
+    commit();
+    context->is_new_cluster = true;
+    (void)settle();
+    ck_assert(sm_view(context->sm).versions.state.is_enabled);
+    ck_assert_uint_eq(sm_feature_level(context->sm), HISTORY_LEVEL_MAX);
+}
+END_TEST
+
 /* Discards what the module has in memory, as a restart does. */
 static void reopen(const char *marker_path)
 {
@@ -240,6 +269,9 @@ TEST_SUITE(history_upkeep)
 {
     tcase_add_checked_fixture(tcase, leader_open, fixture_close);
     tcase_add_test(tcase, new_cluster_records_its_first_write);
+    tcase_add_loop_test(tcase, new_cluster_starts_at_the_highest_common_level, SM_VERSIONS_LEVEL,
+                        RK_FEATURE_LEVEL_MAX + 1);
+    tcase_add_test(tcase, new_cluster_keeps_the_level_that_an_earlier_leader_chose);
     tcase_add_loop_test(tcase, new_cluster_enables_history_after_a_restart, 0, 2);
     tcase_add_loop_test(tcase, new_cluster_enables_history_unless_a_leader_chose_a_lower_level, 0,
                         2);

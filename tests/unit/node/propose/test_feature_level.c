@@ -114,7 +114,7 @@ static const struct sm_command level_7_commands[] = {
 
 enum {
     LEVEL_7_COMMANDS = sizeof(level_7_commands) / sizeof(level_7_commands[0]),
-    HISTORY_LEVELS = RK_FEATURE_LEVEL_NEW - SM_VERSIONS_LEVEL + 1,
+    HISTORY_LEVELS = HISTORY_LEVEL_MAX - SM_VERSIONS_LEVEL + 1,
 };
 
 /* Returns the cluster's level after the command has been admitted. */
@@ -145,7 +145,7 @@ START_TEST(only_configuring_or_erasing_history_raises_the_level_further)
     ck_assert_uint_eq(level_after(&level_7_commands[_i], SM_EVICTION_LEVEL),
                       _i < 3 ? SM_EVICTION_LEVEL : SM_VERSIONS_LEVEL);
     ck_assert_uint_eq(level_after(&level_7_commands[_i], RK_FEATURE_LEVEL_MAX),
-                      _i < 3 ? RK_FEATURE_LEVEL_NEW : SM_VERSIONS_LEVEL);
+                      _i < 3 ? HISTORY_LEVEL_MAX : SM_VERSIONS_LEVEL);
 }
 END_TEST
 
