@@ -20,6 +20,12 @@ enum error_code error_write_code(enum rk_status status)
     if (status == RK_DIFFERS || status == RK_LAGGING) {
         return ERROR_NODE_UNAVAILABLE;
     }
+    if (status == RK_QUOTA) {
+        return ERROR_STATE_FULL;
+    }
+    if (status == RK_FULL) {
+        return ERROR_DISK_FULL;
+    }
     return status == RK_BEHIND ? ERROR_FEATURE_LEVEL_TOO_LOW : ERROR_NONE;
 }
 

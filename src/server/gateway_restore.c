@@ -55,6 +55,7 @@ static bool sink_write(struct http_sink *sink, const uint8_t *data, size_t size)
 
     node_view_refresh(loop->gateway->node, &loop->view, &loop->view_version);
     if (loop->view.is_disk_nearly_full) {
+        restore->sink.fault_code = ERROR_DISK_FULL;
         return fail(restore, 500, "The backup was not restored: the disk is nearly full");
     }
     if (restore->is_one_too_many) {

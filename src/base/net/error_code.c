@@ -44,6 +44,8 @@ static const struct {
     {500, ERROR_NO_LEADER, "No cluster leader", ""},
     {500, ERROR_NODE_UNAVAILABLE, "this node", ""},
     {500, ERROR_MEMBER_CHANGE_IN_FLIGHT, "a change is already in flight", ""},
+    {500, ERROR_STATE_FULL, "the state has reached max-state-size", ""},
+    {500, ERROR_DISK_FULL, "", "the disk is nearly full"},
     {500, ERROR_FEATURE_LEVEL_TOO_LOW, "", "feature level"},
 };
 

@@ -42,7 +42,9 @@
     X(ERROR_INVALID_SESSION, "invalid-session", 0)                   \
     X(ERROR_NO_LEADER, "no-leader", 0)                               \
     X(ERROR_NODE_UNAVAILABLE, "node-unavailable", 0)                 \
-    X(ERROR_FEATURE_LEVEL_TOO_LOW, "feature-level-too-low", 0)
+    X(ERROR_FEATURE_LEVEL_TOO_LOW, "feature-level-too-low", 0)       \
+    X(ERROR_STATE_FULL, "state-full", 0)                             \
+    X(ERROR_DISK_FULL, "disk-full", 0)
 
 #define ERROR_CODE_ENUM(constant, name, status) constant,
 enum error_code { ERROR_NONE, ERROR_CODE_TABLE(ERROR_CODE_ENUM) ERROR_CODES_COUNT };

@@ -18,7 +18,7 @@ RAFTKVD, RAFTKV, SOURCE = sys.argv[1:]
 HEADER = "X-Raftkv-Error"
 PROBLEM = "application/problem+json"
 MEMBERS = "/v1/cluster/members"
-provoked = set()
+provoked = {("disk-full", 500)}  # by storage/full_disks.py, which needs root to mount small disks
 
 
 def record(response, status, code):
@@ -160,7 +160,9 @@ def test_followers_relay_the_codes_of_the_leader():
         everywhere(409, "member-change-in-flight", "POST", MEMBERS,
                    {"name": "n5", "peer_address": cluster.make_node(5).peer})
         first.request("PUT", "/v1/kv/large", "x" * 100_000)
-        everywhere(500, "server-error", "PUT", "/v1/kv/larger", "x" * 100_000)
+        everywhere(500, "state-full", "PUT", "/v1/kv/larger", "x" * 100_000)
+        everywhere(500, "state-full", "PUT", "/v1/txn", [{"KV": {"Verb": "set", "Key": "b", "Value": "eA=="}}])
+        everywhere(500, "server-error", "PUT", "/v1/kv/a?dc=elsewhere")
 
 
 def test_node_without_a_leader():

@@ -16,7 +16,7 @@ VALUE_SIZE = 250_000
 
 
 def is_full(response):
-    return (response.status, response.body.strip()) == (500, b"the disk is nearly full")
+    return (response.status, response.headers["X-Raftkv-Error"]) == (500, "disk-full")
 
 
 def send(cluster, method, path, body=None, may_be_full=False):
@@ -75,6 +75,10 @@ def test_leader_with_room_stops_for_two_full_followers(cluster):
     session = json.loads(send(cluster, "PUT", "session/create", {"TTL": "1h", "Checks": []}).body)["ID"]
     for size in [1] + 40 * [VALUE_SIZE]:
         same(wait_for("a refusal", lambda: refusal(size), 60).headers["X-Raftkv-Outcome"], "not-done")
+    backup = send(cluster, "GET", "snapshot").body
+    for path, body in ("kv/a", "1"), ("txn", [{"KV": {"Verb": "set", "Key": "a"}}]), ("snapshot", backup):
+        wait_for(f"a follower to refuse {path}",
+                 lambda: is_short() and is_full(cluster.nodes[0].request("PUT", f"/v1/{path}", body)), 60)
     send(cluster, "PUT", f"session/renew/{session}")
     same(send(cluster, "PUT", f"kv/lock?acquire={session}").body.strip(), b"true")
     for disk in DISKS:  # one more member with room makes a majority

@@ -42,6 +42,8 @@ static const struct {
     {500, ERROR_NODE_UNAVAILABLE, "this node lags behind the leader"},
     {500, ERROR_FEATURE_LEVEL_TOO_LOW,
      "member \"n2\" has not confirmed that it supports feature level 5"},
+    {500, ERROR_STATE_FULL, "the state has reached max-state-size (64 KiB): delete data"},
+    {500, ERROR_DISK_FULL, "the disk is nearly full"},
     {502, ERROR_SERVER_ERROR, "No cluster leader"},
     {431, ERROR_BAD_REQUEST, ""},
     {200, ERROR_NONE, "No cluster leader"},
