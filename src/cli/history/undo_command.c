@@ -4,45 +4,75 @@
 
 #include "cli/history/revert_batches.h"
 
-uint32_t undo_command_count(const struct cli *cli, const struct undo_command *undo)
+bool undo_command_plan(struct call *call, struct undo_command *undo,
+                       void (*visit)(void *context, struct rk_bytes key, bool is_skipped),
+                       void *context)
+{
+    call->is_paced = true;
+    do {
+        call_next(call, "GET", REVERT_PATH, undo->key);
+        url_number(&call->url, "to", undo->to_index);
+        if (undo->is_folder) {
+            url_query(&call->url, "recurse");
+        }
+        call_continue(call);
+        if (!call_send(call)) {
+            return false;
+        }
+        const json_t *changes = json_object_get(call_json(call), "Changes");
+        for (size_t i = 0; i < json_array_size(changes); i++) {
+            const json_t *change = json_array_get(changes, i);
+            struct rk_buf key;
+            history_key_take(change, &key);
+            visit(context, rk_buf_bytes(&key), strcmp(reply_text(change, "Action"), "skip") == 0);
+            rk_buf_done(&key);
+        }
+        call_cursor_take(call);
+        undo->needs_batches |= call->cursor.size > 0;
+    } while (call->cursor.size > 0);
+    return true;
+}
+
+static void change_count(void *context, struct rk_bytes key, bool is_skipped)
+{
+    (void)key;
+    *(uint32_t *)context += is_skipped ? 0 : 1;
+}
+
+uint32_t undo_command_count(const struct cli *cli, struct undo_command *undo)
 {
     struct call call = call_begin(cli, "GET", "", NULL);
     uint32_t count = 0;
+    const bool is_read = undo_command_plan(&call, undo, change_count, &count);
 
-    call.is_paced = true;
-    do {
-        call_next(&call, "GET", REVERT_PATH, undo->key);
-        url_number(&call.url, "to", undo->to_index);
-        if (undo->is_folder) {
-            url_query(&call.url, "recurse");
-        }
-        call_continue(&call);
-        if (!call_send(&call)) {
-            count = 0;
-            break;
-        }
-        const json_t *changes = json_object_get(call_json(&call), "Changes");
-        for (size_t i = 0; i < json_array_size(changes); i++) {
-            count += strcmp(reply_text(json_array_get(changes, i), "Action"), "skip") != 0 ? 1 : 0;
-        }
-        call_cursor_take(&call);
-    } while (call.cursor.size > 0);
     call_done(&call);
-    return count;
+    return is_read ? count : 0;
+}
+
+static void word_print(const char *start, const char *word, FILE *file)
+{
+    static const char plain[] =
+        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_./";
+    const char *quote = word[strspn(word, plain)] != '\0' ? "'" : "";
+
+    fprintf(file, " %s%s", quote, start);
+    for (; *word != '\0'; word++) {
+        fputs(*word == '\'' ? "'\\''" : (const char[]){*word, '\0'}, file);
+    }
+    fputs(quote, file);
 }
 
 void undo_command_print(const struct undo_command *undo, FILE *file)
 {
-    static const char plain[] =
-        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_./";
-    const char *key = undo->key;
-    const char *quote = key[strspn(key, plain)] != '\0' ? "'" : "";
-
+    fputs("raftkv kv revert", file);
     /* The command ignores a leading slash, which keeps the key from being taken for a flag. */
-    fprintf(file, "raftkv kv revert %s%s", quote, *key == '-' ? "/" : "");
-    for (; *key != '\0'; key++) {
-        fputs(*key == '\'' ? "'\\''" : (const char[]){*key, '\0'}, file);
+    word_print(*undo->key == '-' || *undo->key == '\0' ? "/" : "", undo->key, file);
+    fprintf(file, "%s --to %llu%s", undo->is_folder ? " --recurse" : "",
+            (unsigned long long)undo->to_index,
+            undo->is_folder && undo->needs_batches ? " --batches" : "");
+    if (undo->addr != NULL) {
+        fputs(" --addr", file);
+        word_print("", undo->addr, file);
     }
-    fprintf(file, "%s%s --to %llu", quote, undo->is_folder ? " --recurse" : "",
-            (unsigned long long)undo->to_index);
+    fputc('\n', file);
 }

@@ -56,12 +56,11 @@ static enum cli_exit put_without_value(struct call write, const struct args *arg
     }
     if ((result == CLI_DONE || result == CLI_INCOMPLETE) && reply_bytes(old, "Value").size > 0) {
         cli_note(cli, "warning: no value was given, so an empty value has replaced the old one");
-        const struct undo_command undo = {.key = key, .to_index = before};
+        struct undo_command undo = {.key = key, .to_index = before, .addr = args->addr};
         /* `kv revert` takes a name that ends with a slash for a folder. */
         if (key[strlen(key) - 1] != '/' && undo_command_count(cli, &undo) > 0) {
             fputs("raftkv: kv put: to undo that, run: ", cli->err);
             undo_command_print(&undo, cli->err);
-            fputc('\n', cli->err);
         }
     } else if (result == CLI_DONE && old == NULL && strchr(key, '=') != NULL) {
         cli_note(cli, "warning: the whole argument became the name of an empty key; put a space "

@@ -1,12 +1,13 @@
-/* raftkv kv import: the keys of a file. The file is checked whole before the first of them is
- * written; then they go in transactions, each of which is done or not. What was written is written
- * again to no effect, so an import that broke off is gone on with by importing once more. */
+/* raftkv kv import: writes the keys of a file, in one transaction if they fit. The whole file is validated before the first
+ * write. Writing a key twice has no effect, so an import that stopped can be repeated. */
 #include <string.h>
 
+#include "base/net/http_status.h"
 #include "base/text/json_usage.h"
 #include "cli/call.h"
 #include "cli/input.h"
 #include "cli/kv/dry_run.h"
+#include "cli/kv/import_undo.h"
 #include "cli/kv/kv_batch.h"
 #include "cli/kv/kv_file.h"
 #include "cli/output.h"
@@ -27,7 +28,8 @@ struct importing {
     struct kv_file file;
     struct progress progress;
     struct kv_batch batch;
-    uint64_t written; /* keys */
+    struct undo_log undo;
+    char scope[RK_KEY_SIZE_MAX + 1];
     uint64_t total;
     uint64_t slashes; /* keys that begin with one */
     uint64_t emptied; /* entries that have an unknown field instead of a value */
@@ -119,41 +121,28 @@ static bool values_are_valid(struct importing *importing, struct rk_bytes docume
     return precheck_end(&precheck);
 }
 
-/* Adds entries until the batch is full or the file ends. Returns false if an entry is invalid. */
-static bool batch_fill(struct importing *importing)
-{
-    struct kv_file_entry entry;
-    bool has = true;
-
-    for (;;) {
-        const struct kv_file_position before = kv_file_tell(&importing->file);
-        if (kv_file_next(&importing->file, &entry, &has) != RK_OK) {
-            return false;
-        }
-        if (!has || kv_batch_is_full(&importing->batch, &entry)) {
-            kv_file_seek(&importing->file, before);
-            return true;
-        }
-        kv_batch_add(&importing->batch, "set", &entry, 0);
-    }
-}
-
-/* If the batch is too large for the server, the next call writes the first half of its entries. */
+/* The first attempt is greedy, and is sent only if it takes the whole file. After it, batches have a size that every server
+ * and proxy accepts. If the server still finds one too large, the next call writes the first half of its entries. */
 static enum cli_exit batch_write(struct importing *importing)
 {
     const struct kv_file_position start = kv_file_tell(&importing->file);
     struct kv_batch *batch = &importing->batch;
     enum cli_exit result = CLI_DONE;
 
-    if (!batch_fill(importing)) {
+    if (kv_batch_fill(batch, &importing->file, "set") != RK_OK) {
         return bad_file(importing);
     }
     struct call call = call_begin(importing->cli, "PUT", "/v1/txn", NULL);
+    const bool is_sent = !batch->is_greedy || batch->ops_count == importing->total;
     call.is_paced = true;
     call.request.body = kv_batch_finish(batch);
-    if (call_send(&call)) {
-        importing->written += batch->ops_count;
-        progress_show(&importing->progress, importing->written);
+    if (is_sent && undo_log_send(&importing->undo, &call, batch->ops_count)) {
+        progress_show(&importing->progress, importing->undo.written);
+    } else if (!is_sent ||
+               (batch->is_greedy && call.response.status == HTTP_STATUS_CONTENT_TOO_LARGE)) {
+        batch->is_greedy = false;
+        batch->ops_max = KV_BATCH_OPS_PORTABLE;
+        kv_file_seek(&importing->file, start);
     } else if (kv_batch_was_too_large(&call.response) && batch->ops_count > 1) {
         batch->ops_max = batch->ops_count / 2;
         kv_file_seek(&importing->file, start);
@@ -165,17 +154,23 @@ static enum cli_exit batch_write(struct importing *importing)
     return call_end(&call, result);
 }
 
-static enum cli_exit write_all(struct importing *importing, struct rk_bytes document)
+static enum cli_exit write_all(struct importing *importing)
 {
+    const struct cli *cli = importing->cli;
+    struct undo_log *undo = &importing->undo;
     enum cli_exit result = CLI_DONE;
 
-    if (kv_file_begin(&importing->file, document) != RK_OK) {
-        return bad_file(importing);
-    }
-    while (result == CLI_DONE && importing->written < importing->total) {
+    progress_begin(&importing->progress, cli->err, "importing", "keys", undo->total);
+    while (result == CLI_DONE && undo->written < undo->total && !undo_log_is_interrupted(undo)) {
         result = batch_write(importing);
     }
-    return result;
+    progress_end(&importing->progress);
+    if (result != CLI_DONE && !undo_log_is_interrupted(undo)) {
+        cli_note(cli, "%llu of %llu keys were written; import the file again to finish",
+                 (unsigned long long)undo->written, (unsigned long long)undo->total);
+    }
+    undo_log_finish(undo, NULL);
+    return undo->written == undo->total ? CLI_DONE : CLI_REFUSED;
 }
 
 static enum cli_exit import_run(struct importing *importing, struct rk_bytes document)
@@ -195,19 +190,19 @@ static enum cli_exit import_run(struct importing *importing, struct rk_bytes doc
         fprintf(cli->err, "raftkv: kv import: keys whose leading slash was removed: %llu\n",
                 (unsigned long long)importing->slashes);
     }
+    if (kv_file_begin(&importing->file, document) == RK_OK && importing->total > 0) {
+        import_undo_scope(&importing->file, importing->scope);
+        undo_log_init(&importing->undo, cli, importing->args, importing->scope, importing->total);
+        import_undo_survey(&importing->file, &importing->undo);
+        undo_log_warn(&importing->undo);
+    }
     if (is_dry_run) {
-        return dry_run_import(cli, importing->args, document);
+        result = dry_run_import(cli, importing->args, document);
+    } else if (importing->total > 0) {
+        result = write_all(importing);
     }
-    progress_begin(&importing->progress, cli->err, "importing", "keys", importing->total);
-    result = write_all(importing, document);
-    progress_end(&importing->progress);
+    undo_log_done(&importing->undo);
     kv_file_done(&importing->file);
-    if (result != CLI_DONE) {
-        fprintf(
-            cli->err,
-            "raftkv: kv import: %llu of %llu keys were written; import the file again to finish\n",
-            (unsigned long long)importing->written, (unsigned long long)importing->total);
-    }
     return result;
 }
 
@@ -218,13 +213,14 @@ enum cli_exit cmd_kv_import(struct cli *cli, const struct args *args)
     enum cli_exit result = CLI_USAGE;
 
     rk_buf_init(&document, FILE_SIZE_MAX);
-    kv_batch_init(&importing.batch, KV_BATCH_OPS_PORTABLE);
+    kv_batch_init(&importing.batch, RK_TXN_OPS_MAX);
+    importing.batch.is_greedy = true;
     if (input_read(cli, "kv import", args->words_count > 2 ? args->words[2] : "-", &document) ==
         RK_OK) {
         result = import_run(&importing, rk_buf_bytes(&document));
     }
     if (result == CLI_DONE && args->json && !args_has(args, ARGS_DRY_RUN)) {
-        fprintf(cli->out, "{\"Keys\":%llu}\n", (unsigned long long)importing.written);
+        fprintf(cli->out, "{\"Keys\":%llu}\n", (unsigned long long)importing.total);
     }
     kv_batch_done(&importing.batch);
     rk_buf_done(&document);

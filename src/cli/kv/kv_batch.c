@@ -9,13 +9,14 @@
 
 enum {
     BATCH_SIZE_MAX = 768 * 1024, /* key and value bytes; a Raft command is limited to 1 MiB */
-    BODY_SIZE_MAX = 6 << 20,
-    OP_SIZE = 128, /* overhead per operation */
+    OP_SIZE = 128,               /* overhead per operation */
+    GREEDY_SIZE_MAX = RK_COMMAND_SIZE_MAX + RK_TXN_OPS_MAX * OP_SIZE,
+    BODY_SIZE_MAX = RK_REQUEST_SIZE_MAX,
 };
 
 _Static_assert(RK_KEY_SIZE_MAX + RK_VALUE_SIZE_MAX + OP_SIZE <= BATCH_SIZE_MAX,
                "any operation fits an empty batch");
-_Static_assert(6 * BATCH_SIZE_MAX + 4096 <= BODY_SIZE_MAX,
+_Static_assert(6 * GREEDY_SIZE_MAX + 4096 <= BODY_SIZE_MAX,
                "keys of nothing but escapes fit a request");
 
 void kv_batch_init(struct kv_batch *batch, uint32_t ops_max)
@@ -43,8 +44,10 @@ static uint32_t size_of(const struct kv_file_entry *entry)
 
 bool kv_batch_is_full(const struct kv_batch *batch, const struct kv_file_entry *next)
 {
+    const uint32_t size_max = batch->is_greedy ? GREEDY_SIZE_MAX : BATCH_SIZE_MAX;
+
     return batch->ops_count == batch->ops_max ||
-           (batch->ops_count > 0 && batch->size + size_of(next) > BATCH_SIZE_MAX);
+           (batch->ops_count > 0 && batch->size + size_of(next) > size_max);
 }
 
 void kv_batch_add(struct kv_batch *batch, const char *verb, const struct kv_file_entry *entry,
@@ -64,6 +67,28 @@ void kv_batch_add(struct kv_batch *batch, const char *verb, const struct kv_file
     RK_ASSERT(!body->overflowed);
     batch->ops_count++;
     batch->size += size_of(entry);
+}
+
+enum rk_status kv_batch_fill(struct kv_batch *batch, struct kv_file *file, const char *verb)
+{
+    struct kv_file_entry entry;
+    bool has = true;
+
+    for (;;) {
+        const struct kv_file_position before = kv_file_tell(file);
+        if (kv_file_next(file, &entry, &has) != RK_OK) {
+            return RK_INVALID;
+        }
+        if (strcmp(verb, "set") != 0) {
+            entry.value.size = 0;
+            entry.flags = 0;
+        }
+        if (!has || kv_batch_is_full(batch, &entry)) {
+            kv_file_seek(file, before);
+            return RK_OK;
+        }
+        kv_batch_add(batch, verb, &entry, 0);
+    }
 }
 
 struct rk_bytes kv_batch_finish(struct kv_batch *batch)

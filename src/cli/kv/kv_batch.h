@@ -15,7 +15,8 @@ enum {
 
 struct kv_batch {
     struct rk_buf body;
-    uint32_t ops_max; /* at most KV_BATCH_OPS_MAX; may be changed while the batch is empty */
+    uint32_t ops_max; /* at most RK_TXN_OPS_MAX; may be changed while the batch is empty */
+    bool is_greedy;   /* may grow until it surely exceeds a transaction; likewise */
     uint32_t ops_count;
     uint32_t size; /* total size of the keys, the values and the overhead of each operation */
 };
@@ -30,6 +31,11 @@ bool kv_batch_is_full(const struct kv_batch *batch, const struct kv_file_entry *
 /* Adds an operation. `index` is the expected modify index of the verbs "cas" and "delete-cas". */
 void kv_batch_add(struct kv_batch *batch, const char *verb, const struct kv_file_entry *entry,
                   uint64_t index);
+
+/* Adds an operation for each next entry, until the batch is full or the file ends. Only the verb "set" gets the values and flags.
+ * Errors: RK_INVALID (see file->reason). */
+RK_MUST_USE enum rk_status kv_batch_fill(struct kv_batch *batch, struct kv_file *file,
+                                         const char *verb);
 
 /* Completes a batch that is not empty, and returns the request body, which is valid until the reset. */
 struct rk_bytes kv_batch_finish(struct kv_batch *batch);

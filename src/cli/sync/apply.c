@@ -168,7 +168,7 @@ static void change_write(struct rk_json *json, const struct plan_change *change,
     }
 }
 
-static bool batch_send(struct batch batch, struct call *call)
+static bool batch_send(struct batch batch, struct call *call, struct undo_log *undo)
 {
     struct rk_buf body;
     struct rk_json json;
@@ -182,7 +182,7 @@ static bool batch_send(struct batch batch, struct call *call)
     rk_json_array_end(&json);
     RK_ASSERT(rk_buf_status(&body) == RK_OK); /* a byte of a key takes at most 7.4 bytes */
     call->request.body = rk_buf_bytes(&body);
-    const bool is_applied = call_send(call);
+    const bool is_applied = undo != NULL ? undo_log_send(undo, call, batch.count) : call_send(call);
     rk_buf_done(&body);
     return is_applied;
 }
@@ -261,22 +261,33 @@ static void failure_report(const struct cli *cli, const struct plan *plan, struc
     }
 }
 
-struct applied apply_plan(const struct cli *cli, const struct args *args, const struct plan *plan)
+void apply_prepare(struct undo_log *undo, const struct cli *cli, const struct args *args,
+                   const struct plan *plan, const char *scope)
+{
+    undo_log_init(undo, cli, args, scope, plan->count);
+    for (uint32_t i = 0; i < plan->count; i++) {
+        const struct key_record *live = plan->changes[i].live;
+        undo_log_expect(undo, plan->changes[i].key, i, live != NULL ? live->value.size : 0);
+    }
+    undo_log_warn(undo);
+}
+
+uint32_t apply_plan(const struct cli *cli, const struct args *args, const struct plan *plan,
+                    struct undo_log *undo)
 {
     struct call call = call_begin(cli, "PUT", "/v1/txn", NULL);
     struct progress progress;
     uint32_t count_max = RK_TXN_OPS_MAX;
-    struct applied applied = {.count = 0};
+    uint32_t applied = 0;
 
     call.is_paced = true;
     call.request.header = plan->is_copy ? NULL : "X-Raftkv-Sync: true";
     progress_begin(&progress, cli->err, "writing", "keys", plan->count);
-    while (applied.count < plan->count) {
-        const struct batch batch = batch_at(plan, applied.count, count_max);
-        if (batch_send(batch, &call)) {
-            applied.first_index = applied.count == 0 ? call.response.index : applied.first_index;
-            applied.count += batch.count;
-            progress_show(&progress, applied.count);
+    while (applied < plan->count && (undo == NULL || !undo_log_is_interrupted(undo))) {
+        const struct batch batch = batch_at(plan, applied, count_max);
+        if (batch_send(batch, &call, undo)) {
+            applied += batch.count;
+            progress_show(&progress, applied);
         } else if ((plan->is_adoption || args_has(args, ARGS_BATCHES)) &&
                    kv_batch_was_too_large(&call.response) && batch.count > 1) {
             count_max = plan->is_adoption ? batch.count : batch.count / 2;

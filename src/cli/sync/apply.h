@@ -5,6 +5,7 @@
 #ifndef RK_CLI_SYNC_APPLY_H
 #define RK_CLI_SYNC_APPLY_H
 
+#include "cli/history/undo_log.h"
 #include "cli/preview/preview.h"
 #include "cli/sync/plan.h"
 
@@ -14,14 +15,15 @@
 bool apply_check(const struct cli *cli, const struct args *args, const struct plan *plan,
                  const char *scope, const struct key_set *expanded, struct preview *preview);
 
-struct applied {
-    uint32_t count;       /* of the changes that are known to be applied */
-    uint64_t first_index; /* of the first transaction, or 0 */
-};
+/* Initializes `undo` for the plan, and warns if the history cannot hold the old values. */
+void apply_prepare(struct undo_log *undo, const struct cli *cli, const struct args *args,
+                   const struct plan *plan, const char *scope);
 
 /* Applies the changes in one transaction, or with --batches or in an adoption in as many as are needed. A transaction fails if
- * one of its keys was written after the live keys were read. If fewer than plan->count changes are applied, the cause is on
- * cli->err. */
-struct applied apply_plan(const struct cli *cli, const struct args *args, const struct plan *plan);
+ * one of its keys was written after the live keys were read. Returns how many changes are known to be applied. If that is less
+ * than plan->count, the cause is on cli->err, or a signal is pending. The caller must then call undo_log_finish() in any case.
+ * `undo` is NULL for an adoption, which changes no value. */
+uint32_t apply_plan(const struct cli *cli, const struct args *args, const struct plan *plan,
+                    struct undo_log *undo);
 
 #endif

@@ -3,7 +3,6 @@
 #include "base/heap.h"
 #include "base/utf8.h"
 #include "cli/confirm.h"
-#include "cli/history/undo_command.h"
 #include "cli/sync/apply.h"
 #include "cli/sync/key_comparison.h"
 
@@ -170,7 +169,8 @@ static bool target_is_unchanged(const struct key_comparison *copy)
     return is_unchanged;
 }
 
-static struct applied plan_write(const struct key_comparison *copy, const struct plan *plan)
+static void plan_write(const struct key_comparison *copy, const struct plan *plan,
+                       struct undo_log *undo)
 {
     char message[ARGS_MESSAGE_SIZE_MAX + 1];
     const bool fits = snprintf(message, sizeof(message), "copy from %s", copy->first.name.text) <=
@@ -179,9 +179,12 @@ static struct applied plan_write(const struct key_comparison *copy, const struct
     if (copy->args->message == NULL) {
         client_set_message(fits && rk_utf8_is_text(rk_bytes_of(message)) ? message : "copy");
     }
-    const struct applied applied = apply_plan(copy->cli, copy->args, plan);
+    if (apply_plan(copy->cli, copy->args, plan, undo) == plan->count && !copy->args->json) {
+        fprintf(copy->cli->out, "Applied %u change%s.\n", plan->count, plan->count == 1 ? "" : "s");
+    }
     client_set_message(NULL);
-    return applied;
+    /* Standard output has the revert only if a change is known to be applied. */
+    undo_log_finish(undo, copy->cli->json || undo->written == 0 ? NULL : copy->cli->out);
 }
 
 /* -- the command -- */
@@ -191,33 +194,8 @@ static enum cli_exit nothing_written(const struct cli *cli)
     return cli_fail(cli, CLI_REFUSED, "nothing was written");
 }
 
-static void undo_print(const struct key_comparison *copy, struct applied applied)
-{
-    const struct cli *cli = copy->cli;
-    const struct undo_command undo = {.key = copy->second.name.text,
-                                      .is_folder = copy->is_folder,
-                                      .to_index = applied.first_index - 1};
-    /* Such a token may not even read the plan of the revert. */
-    const uint32_t count = copy->second.is_partial ? applied.count : undo_command_count(cli, &undo);
-
-    if (count < applied.count) {
-        cli_note(cli,
-                 "warning: a revert can undo %u of the %u changes, because the history does not "
-                 "show the other old values",
-                 count, applied.count);
-    } else if (copy->second.is_partial) {
-        cli_note(cli, "warning: to revert the folder, a token must be able to write all its keys");
-    }
-    if (count > 0 && !cli->json) {
-        fputs(count < applied.count ? "To undo those: " : "To undo: ", cli->out);
-        undo_command_print(&undo, cli->out);
-        fputs(copy->is_folder && args_has(copy->args, ARGS_BATCHES) ? " --batches\n" : "\n",
-              cli->out);
-    }
-}
-
 static enum cli_exit plan_run(const struct key_comparison *copy, const struct plan *plan,
-                              struct preview *preview, struct applied *ret_applied)
+                              struct preview *preview, struct undo_log *undo)
 {
     const struct cli *cli = copy->cli;
     const struct args *args = copy->args;
@@ -232,6 +210,9 @@ static enum cli_exit plan_run(const struct key_comparison *copy, const struct pl
     if (!apply_check(cli, args, plan, copy->second.name.text, &(struct key_set){0}, preview)) {
         return CLI_REFUSED;
     }
+    if (plan->count > 0) {
+        apply_prepare(undo, cli, args, plan, copy->second.name.text);
+    }
     if (plan->count == 0 || args_has(args, ARGS_DRY_RUN)) {
         return CLI_DONE;
     }
@@ -241,14 +222,8 @@ static enum cli_exit plan_run(const struct key_comparison *copy, const struct pl
     if (!args_has(args, ARGS_YES) && !target_is_unchanged(copy)) {
         return nothing_written(cli);
     }
-    *ret_applied = plan_write(copy, plan);
-    if (!args->json && ret_applied->count == plan->count) {
-        fprintf(cli->out, "Applied %u change%s.\n", plan->count, plan->count == 1 ? "" : "s");
-    }
-    if (ret_applied->count > 0) {
-        undo_print(copy, *ret_applied);
-    }
-    return ret_applied->count == plan->count ? CLI_DONE : CLI_REFUSED;
+    plan_write(copy, plan, undo);
+    return undo->written == plan->count ? CLI_DONE : CLI_REFUSED;
 }
 
 static enum cli_exit differences_copy(const struct key_comparison *copy)
@@ -256,7 +231,7 @@ static enum cli_exit differences_copy(const struct key_comparison *copy)
     const struct cli *cli = copy->cli;
     struct plan plan = {.changes = rk_heap_zalloc((size_t)copy->count + 1, sizeof(*plan.changes)),
                         .is_copy = true};
-    struct applied applied = {.count = 0};
+    struct undo_log undo = {.written = 0};
     struct preview preview;
 
     if (!source_check(copy) || !plan_fill(copy, &plan)) {
@@ -266,17 +241,18 @@ static enum cli_exit differences_copy(const struct key_comparison *copy)
     preview_init(&preview, cli);
     /* The server masks only the values of secret targets. */
     preview.hides_values = args_has(copy->args, ARGS_EXPOSE_SECRETS) && !cli->shows_secrets;
-    const enum cli_exit result = plan_run(copy, &plan, &preview, &applied);
+    const enum cli_exit result = plan_run(copy, &plan, &preview, &undo);
     if (cli->json) {
-        plan_print_json(&plan, applied.count, cli->out);
-        if (applied.count > 0) {
-            fprintf(cli->out, ",\"Index\":%llu", (unsigned long long)applied.first_index);
+        plan_print_json(&plan, (uint32_t)undo.written, cli->out);
+        if (undo.written > 0) {
+            fprintf(cli->out, ",\"Index\":%llu", (unsigned long long)undo.first_index);
         }
         if (args_has(copy->args, ARGS_DRY_RUN, ARGS_STRICT) || preview.broken_count > 0) {
             preview_print_json(&preview, args_has(copy->args, ARGS_SHOW_VALUES));
         }
         fputs("}\n", cli->out);
     }
+    undo_log_done(&undo);
     preview_done(&preview);
     plan_done(&plan);
     return result == CLI_DONE && (copy->first.is_incomplete || copy->second.is_incomplete)

@@ -64,7 +64,7 @@ static bool hotfixes_adopt(const struct sync *sync, const struct plan *adoptions
     if (adoptions->count == 0) {
         return true;
     }
-    if (apply_plan(sync->cli, sync->args, adoptions).count < adoptions->count) {
+    if (apply_plan(sync->cli, sync->args, adoptions, NULL) < adoptions->count) {
         cli_note(sync->cli, "cannot record that the files contain the hotfixes");
         return false;
     }
@@ -103,21 +103,18 @@ static enum cli_exit plan_run(const struct sync *sync, const struct plan *plan,
     if (!apply_check(cli, args, plan, sync->folder.text, &sync->expanded, preview)) {
         return CLI_REFUSED;
     }
-    if (args_has(args, ARGS_DRY_RUN)) {
-        return CLI_DONE;
+    struct undo_log undo;
+    apply_prepare(&undo, cli, args, plan, sync->folder.text);
+    if (!args_has(args, ARGS_DRY_RUN) && confirm_ask(cli, args, "Apply these changes?") &&
+        hotfixes_adopt(sync, &hotfixes->adoptions)) {
+        *ret_applied = apply_plan(cli, args, plan, &undo);
+        if (!args->json && *ret_applied == plan->count) {
+            fprintf(cli->out, "Applied %u change%s.\n", plan->count, plan->count == 1 ? "" : "s");
+        }
+        undo_log_finish(&undo, NULL);
     }
-    if (!confirm_ask(cli, args, "Apply these changes?") ||
-        !hotfixes_adopt(sync, &hotfixes->adoptions)) {
-        return CLI_REFUSED;
-    }
-    *ret_applied = apply_plan(cli, args, plan).count;
-    if (*ret_applied < plan->count) {
-        return CLI_REFUSED;
-    }
-    if (!args->json) {
-        fprintf(cli->out, "Applied %u change%s.\n", plan->count, plan->count == 1 ? "" : "s");
-    }
-    return CLI_DONE;
+    undo_log_done(&undo);
+    return args_has(args, ARGS_DRY_RUN) || *ret_applied == plan->count ? CLI_DONE : CLI_REFUSED;
 }
 
 static enum cli_exit differences_sync(const struct sync *sync)

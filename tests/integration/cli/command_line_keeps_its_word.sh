@@ -125,7 +125,9 @@ if built 'kv export'; then
     run 0 kv export ex/
     cp "$WORK/out" "$WORK/export"
     prints "kv delete before the import" '' kv delete ex/ --recurse
-    run 0 kv import "$WORK/export"
+    "$raftkv" kv import "$WORK/export" >"$WORK/out" 2>"$WORK/err" || fail "kv import"
+    [[ ! -s $WORK/out && $(<"$WORK/err") == "raftkv: kv import: to undo that, run: "* ]] ||
+        fail "kv import printed: $(cat "$WORK/out" "$WORK/err")"
     prints "kv import brings back what kv export gave" one kv get ex/1
 fi
 

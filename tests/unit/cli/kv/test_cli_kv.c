@@ -391,18 +391,20 @@ static void many_keys(struct rk_buf *text, uint32_t count)
     rk_buf_append_byte(text, '\0');
 }
 
-/* 128 are what any server of this API takes at once. */
+/* Every server of this API accepts 128 operations, so that is the size after the whole file was rejected. */
 START_TEST(import_goes_in_chunks)
 {
     static const struct http_stub_answer answers[] = {
         {NULL, "HTTP/1.1 404 No schemas\r\nContent-Length: 0\r\n\r\n"},
+        {NULL, "HTTP/1.1 404 No history\r\nContent-Length: 0\r\n\r\n"},
+        {NULL, "HTTP/1.1 413 Too large\r\nContent-Length: 0\r\n\r\n"},
         {NULL, "HTTP/1.1 429 Rate limit\r\nContent-Length: 0\r\n\r\n"},
         {NULL, TXN_DONE},
         {NULL, TXN_DONE},
         {NULL, "HTTP/1.1 500 No\r\nContent-Length: 4\r\n\r\nlate"},
     };
     struct rk_buf text;
-    struct http_stub *node = http_stub_start_sequence(answers, 5);
+    struct http_stub *node = http_stub_start_sequence(answers, 7);
     snprintf(addr, sizeof(addr), "127.0.0.1:%u", http_stub_port(node));
     many_keys(&text, 300);
 

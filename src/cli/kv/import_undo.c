@@ -1,0 +1,117 @@
+#include "cli/kv/import_undo.h"
+
+#include <string.h>
+
+#include "base/equal.h"
+#include "base/net/http_status.h"
+#include "base/utf8.h"
+#include "cli/key_record.h"
+#include "cli/kv/kv_batch.h"
+#include "cli/progress.h"
+
+void import_undo_scope(struct kv_file *file, char ret[static RK_KEY_SIZE_MAX + 1])
+{
+    const struct kv_file_position start = kv_file_tell(file);
+    struct rk_bytes scope = {.data = (const uint8_t *)ret};
+    struct kv_file_entry entry;
+    bool is_one_key = true;
+
+    for (bool has = true; kv_file_next(file, &entry, &has) == RK_OK && has;) {
+        const struct rk_bytes key = entry.stored_key;
+        if (file->number == start.number + 1) {
+            rk_bytes_copy((uint8_t *)ret, key);
+            scope.size = key.size;
+        }
+        is_one_key = is_one_key && rk_bytes_equal(key, scope);
+        while (!rk_bytes_has_prefix(key, scope)) {
+            scope.size--;
+        }
+    }
+    while (scope.size > 0 && (*ret == '/' || !rk_utf8_is_text(scope) ||
+                              (!is_one_key && ret[scope.size - 1] != '/'))) {
+        scope.size--;
+        is_one_key = false;
+    }
+    ret[scope.size] = '\0';
+    kv_file_seek(file, start);
+}
+
+/* The response has one result for each of the next entries. Returns how many it could compare. */
+static uint32_t results_compare(struct kv_file *file, struct rk_bytes body, struct undo_log *log)
+{
+    struct rk_json_value value;
+    struct rk_json_value member;
+    struct rk_json_fault fault;
+    struct rk_json_walk walk;
+    struct key_decoder decoder;
+    struct kv_file_entry entry;
+    struct key_record live;
+    uint32_t count = 0;
+    bool has = true;
+
+    if (rk_json_read(body, &value, &fault) != RK_OK || value.kind != RK_JSON_OBJECT) {
+        return 0;
+    }
+    rk_json_pick(&value, (const char *const[]){"Results"}, 1, &member);
+    if (member.kind != RK_JSON_ARRAY) {
+        return 0;
+    }
+    key_decoder_init(&decoder, 2 * (size_t)RK_VALUE_SIZE_MAX);
+    rk_json_walk_begin(&walk, &member);
+    for (; rk_json_walk_element(&walk, &value) && value.kind == RK_JSON_OBJECT; count++) {
+        rk_json_pick(&value, (const char *const[]){"KV"}, 1, &member);
+        if (member.kind != RK_JSON_OBJECT || !key_decode(&decoder, member.text, &live) ||
+            kv_file_next(file, &entry, &has) != RK_OK || !has) {
+            break;
+        }
+        if (live.modify_index != 0 && live.flags == entry.flags &&
+            rk_bytes_equal(live.value, entry.value)) {
+            undo_log_cancel(log, entry.stored_key);
+        } else {
+            undo_log_expect(log, entry.stored_key, file->number - 1, live.value.size);
+        }
+    }
+    key_decoder_done(&decoder);
+    return count;
+}
+
+/* Reads by name, because the common folder may be far larger than the file. Returns false if the survey cannot go on. */
+static bool batch_compare(struct kv_file *file, struct kv_batch *batch, struct undo_log *log)
+{
+    const struct kv_file_position start = kv_file_tell(file);
+    struct call call = call_begin(log->cli, "PUT", "/v1/txn", NULL);
+    bool goes_on = kv_batch_fill(batch, file, "get-or-empty") == RK_OK;
+
+    kv_file_seek(file, start);
+    call.is_paced = true;
+    call.request.is_repeatable = true;
+    call.request.body = kv_batch_finish(batch);
+    if (goes_on && call_send(&call)) {
+        goes_on = results_compare(file, rk_buf_bytes(&call.response.body), log) == batch->ops_count;
+    } else {
+        /* A 409 may mean that the values are too large for one response. */
+        batch->ops_max = batch->ops_count / 2;
+        goes_on = batch->ops_max > 0 && (call.response.status == HTTP_STATUS_CONFLICT ||
+                                         call.response.status == HTTP_STATUS_CONTENT_TOO_LARGE);
+    }
+    kv_batch_reset(batch);
+    call_done(&call);
+    return goes_on;
+}
+
+void import_undo_survey(struct kv_file *file, struct undo_log *log)
+{
+    const struct kv_file_position start = kv_file_tell(file);
+    struct progress progress;
+    struct kv_batch batch;
+
+    kv_batch_init(&batch, KV_BATCH_OPS_MAX);
+    progress_begin(&progress, log->cli->err, "comparing", "keys", log->total);
+    while (file->number < log->total && !log->lacks_changes) {
+        log->lacks_changes = !undo_log_fits(log) || !batch_compare(file, &batch, log);
+        progress_show(&progress, file->number);
+    }
+    progress_end(&progress);
+    kv_batch_done(&batch);
+    kv_file_seek(file, start);
+}

@@ -1,0 +1,19 @@
+/* import_undo.h -- finds the folder of an import and the keys that it changes, for its undo.
+ *
+ * Both functions read the rest of a valid file, and then restore its position. Thread: the main one.
+ */
+#ifndef RK_CLI_KV_IMPORT_UNDO_H
+#define RK_CLI_KV_IMPORT_UNDO_H
+
+#include "base/limits.h"
+#include "cli/history/undo_log.h"
+#include "cli/kv/kv_file.h"
+
+/* Finds the only key of the file, or else the deepest folder that contains all its keys and that `kv revert` can name. */
+void import_undo_scope(struct kv_file *file, char ret[static RK_KEY_SIZE_MAX + 1]);
+
+/* Compares the entries with the live keys, and records the differences in `log`. Sets log->lacks_changes if a key cannot be
+ * read, or as soon as the history cannot hold the changes. Reports nothing. */
+void import_undo_survey(struct kv_file *file, struct undo_log *log);
+
+#endif
