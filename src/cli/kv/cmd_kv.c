@@ -218,6 +218,20 @@ enum cli_exit cmd_kv_delete(struct cli *cli, const struct args *args)
     return result;
 }
 
+static void folder_rename_warn(const struct cli *cli, const char *folder)
+{
+    struct call call = call_begin(cli, "GET", "/v1/kv/", folder);
+
+    url_query(&call.url, "keys&limit=2");
+    const json_t *keys = call_send(&call) ? call_json(&call) : NULL;
+    /* The folder's own key sorts first. */
+    if (json_string_length(json_array_get(keys, json_array_size(keys) - 1)) > strlen(folder)) {
+        cli_note(cli, "warning: the keys below this folder remain: to move them, use `raftkv kv "
+                      "copy`, and then `raftkv kv delete --recurse`");
+    }
+    call_done(&call);
+}
+
 enum cli_exit cmd_kv_rename(struct cli *cli, const struct args *args)
 {
     if (is_empty(args_operand(args, 0)) || is_empty(args_operand(args, 1))) {
@@ -227,7 +241,11 @@ enum cli_exit cmd_kv_rename(struct cli *cli, const struct args *args)
     }
     struct call call = call_begin(cli, "PUT", "/v1/kv/", args_operand(args, 0));
     url_parameter(&call.url, "rename", args_operand(args, 1));
-    return kv_write_run(call, args);
+    const enum cli_exit result = kv_write_send(&call, args);
+    if (call.name[strlen(call.name) - 1] == '/' && !client_may_pass(&call.response)) {
+        folder_rename_warn(cli, call.name + strspn(call.name, "/"));
+    }
+    return call_end(&call, result);
 }
 
 /* What was asked for is not all that there is. */

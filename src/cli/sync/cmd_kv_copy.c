@@ -1,4 +1,6 @@
 /* raftkv kv copy: makes one folder or key equal to another. */
+#include <string.h>
+
 #include "base/equal.h"
 #include "base/heap.h"
 #include "base/utf8.h"
@@ -132,6 +134,37 @@ static void changes_print(const struct key_comparison *copy, const struct plan *
     plan_print_summary(plan, out);
 }
 
+/* -- warnings -- */
+
+static void url_warn(const struct key_comparison *copy, const struct key_comparison_side *side)
+{
+    if (strstr(side->name.text, "://") != NULL || strstr(side->name.text, "/v1/kv/") != NULL) {
+        cli_note(copy->cli,
+                 "warning: the %s looks like a URL, but names keys in the same cluster; to copy "
+                 "between clusters, run: raftkv kv export FOLDER/ --addr FROM | raftkv kv import "
+                 "--addr TO",
+                 side == &copy->first ? "source" : "target");
+    }
+}
+
+/* The diff masks these values, so it does not show that they belong to another environment. */
+static void secrets_warn(const struct key_comparison *copy, const struct plan *plan)
+{
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < plan->count; i++) {
+        const struct plan_change *change = &plan->changes[i];
+        count += change->live != NULL && change->wanted != NULL &&
+                 secrets_cover(&copy->secrets, change->key) &&
+                 !rk_bytes_equal(change->live->value, change->wanted->record.value);
+    }
+    if (count > 0) {
+        cli_note(copy->cli, "warning: the copy overwrites %u secret%s of the target%s", count,
+                 count == 1 ? "" : "s",
+                 copy->is_folder ? "; to keep the target's own, use --exclude" : "");
+    }
+}
+
 /* -- the target -- */
 
 /* Returns a key of `keys` that `others` lacks or has in another version, or NULL. */
@@ -207,6 +240,8 @@ static enum cli_exit plan_run(const struct key_comparison *copy, const struct pl
     if (fflush(cli->out) != 0 || ferror(cli->out) != 0) {
         return cli_fail(cli, CLI_REFUSED, "cannot print the diff; nothing was written");
     }
+    url_warn(copy, &copy->second);
+    secrets_warn(copy, plan);
     if (!apply_check(cli, args, plan, copy->second.name.text, &(struct key_set){0}, preview)) {
         return CLI_REFUSED;
     }
@@ -235,6 +270,7 @@ static enum cli_exit differences_copy(const struct key_comparison *copy)
     struct preview preview;
 
     if (!source_check(copy) || !plan_fill(copy, &plan)) {
+        url_warn(copy, &copy->first);
         plan_done(&plan);
         return nothing_written(cli);
     }

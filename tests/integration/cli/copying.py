@@ -4,6 +4,7 @@ import functools
 import json
 import random
 import shlex
+import subprocess
 import time
 
 from harness.cases import cases_in, run_cases
@@ -21,6 +22,10 @@ def diff(*flags, status=0, says=""):
 def undo(output):
     """Runs the command that a copy has printed."""
     run(*shlex.split(output.split("To undo: raftkv ")[1]), "--yes")
+
+
+def errors_of(*words):
+    return subprocess.run(["raftkv", *words], capture_output=True, text=True, check=True).stderr
 
 
 def state():
@@ -206,6 +211,38 @@ def test_secrets_are_masked_and_stay_secret():
     assert live()["prod/a"] == "2"
     for prefix in ("stage/both/", "prod/both/"):
         run("secret", "remove", prefix, "--yes")
+
+
+def test_overwritten_secrets_are_counted():
+    for prefix in ("stage/db/", "prod/db/"):
+        run("secret", "add", prefix, "--yes")
+    store({f"{side}/{name}": side for side in ("stage", "prod") for name in ("db/user", "db/pw", "open")})
+    store({"stage/db/new": "1", "stage/db/same": "1", "prod/db/same": "1"})
+    warning = "overwrites 2 secrets of the target; to keep the target's own, use --exclude"
+    Terminal("kv", "copy", "stage/", "prod/").shows(warning).shows("[y/N]").reply("n").ends(1)
+    copy("--dry-run", "--json", says=warning)
+    assert "overwrites" not in errors_of("kv", "copy", "stage/", "prod/", "--exclude", "db/", "--yes")
+    copy("--yes", says=warning)
+    assert live()["prod/db/pw"] == "stage"
+    for prefix in ("stage/db/", "prod/db/"):
+        run("secret", "remove", prefix, "--yes")
+
+
+def test_url_is_a_name_in_the_same_cluster():
+    store({"stage/a": "1"})
+    url = "http://127.0.0.1:1/v1/kv/stage/"
+    Terminal("kv", "copy", "stage/", url).shows("same cluster").shows("[y/N]").reply("n").ends(1)
+    run("kv", "copy", url, "prod/", "--yes", status=1, says="the source looks like a URL")
+    run("kv", "copy", "stage/", url, "--yes", says="| raftkv kv import --addr")
+    assert live() == {"stage/a": "1", url + "a": "1"}
+
+
+def test_rename_of_a_folder_says_that_its_keys_remain():
+    store({"qa/": "", "qa/host": "1", "dev/host": "1", "empty/": "", "key": "1", "key/below": "1"})
+    run("kv", "rename", "/qa/", "stage/", says="the keys below this folder remain")
+    run("kv", "rename", "dev/", "prod/", status=1, says="the keys below this folder remain")
+    assert errors_of("kv", "rename", "empty/", "void/") == errors_of("kv", "rename", "key", "name") == ""
+    assert set(live()) == {"stage/", "qa/host", "dev/host", "void/", "name", "key/below"}
 
 
 def test_hidden_keys_are_not_missing_keys():
