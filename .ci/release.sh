@@ -30,7 +30,8 @@ stage_arm64() {
 stage_long() {
     gcc_build all || return 1
     RK_ALL_STEPS=1 KILLS=10 CHANGES=10000 make_tests check-integration \
-        ONLY="interrupted_setup_is_repeated stock_clients_keep_their_recipes stock_clients_show_their_tokens"
+        ONLY="interrupted_setup_is_repeated rebuild_serves_only_the_backup \
+        stock_clients_keep_their_recipes stock_clients_show_their_tokens"
     as_one_test quietly nth.log make -s check-nth
 }
 

@@ -373,9 +373,13 @@
       "Serve the API on this machine, with failover between nodes and lookups that outlast an "    \
       "outage.")                                                                                   \
     X("recover", NULL, 0, 0,                                                                       \
-      ARGS_LIST(ARGS_ENCRYPTION_KEY_FILE, ARGS_DATA_DIR, ARGS_CLUSTER_ID, ARGS_OFFLINE),           \
-      cmd_recover, "--data-dir DIR --cluster-id ID",                                               \
-      "Turn a stopped node into a new single-node cluster after a permanent loss of quorum.")      \
+      ARGS_LIST(ARGS_ENCRYPTION_KEY_FILE, ARGS_DATA_DIR, ARGS_CLUSTER_ID, ARGS_FROM_SNAPSHOT,      \
+                ARGS_NODE, ARGS_INITIAL_CLUSTER, ARGS_OFFLINE),                                    \
+      cmd_recover,                                                                                 \
+      "--data-dir DIR {--cluster-id ID | --from-snapshot FILE --node NODE --initial-cluster "      \
+      "LIST}",                                                                                     \
+      "Found a new cluster on a stopped node's data, or on a backup, after a permanent loss of "   \
+      "quorum.")                                                                                   \
     X("reload", NULL, 0, 0, ARGS_LIST(ARGS_ALL), cmd_reload, "[--all]",                            \
       "Make every member reload its TLS configuration, DNS token and encryption keys.")            \
     X("schema", "check", 0, 2, NO_FLAGS, cmd_schema_check, "[PREFIX] | KEY {FILE | -}",            \

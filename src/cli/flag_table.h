@@ -222,7 +222,9 @@
           "Private key of that certificate (default: `CONSUL_CLIENT_KEY`).")                       \
     VALUE(FROM_SNAPSHOT, "from-snapshot", "FILE", TEXT, from_snapshot,                             \
           "Read the keys from a backup file instead of the cluster. Use `-` for standard input.",  \
-          .conflicts = ARGS_LIST(ARGS_STALE, ARGS_CONSISTENT))                                     \
+          USES(IN("recover", "Build the data directory from this backup file. The directory must " \
+                             "be missing or have no data.")),                                      \
+          .conflicts = ARGS_LIST(ARGS_STALE, ARGS_CONSISTENT, ARGS_CLUSTER_ID))                    \
     VALUE(FROM_TOKEN_FILE, "from-token-file", "FILE", TEXT, from_token_file,                       \
           "File that contains a management token of the source (default: the token in "            \
           "`CONSUL_HTTP_TOKEN`, otherwise `CONSUL_HTTP_TOKEN_FILE`).")                             \
@@ -241,6 +243,9 @@
           "Whether to record locks: `on` or `off`.")                                               \
     VALUE(INCLUDE_TTL, "include-ttl", "SWITCH", ON_OFF, include_ttl,                               \
           "Whether to record keys with a TTL: `on` or `off`.")                                     \
+    VALUE(INITIAL_CLUSTER, "initial-cluster", "LIST", TEXT, initial_cluster,                       \
+          "With `--from-snapshot`, the names and peer addresses of all members, as in the "        \
+          "setting `initial-cluster`.")                                                            \
     SWITCH(INSECURE_PEERS, "insecure-peers",                                                       \
            "Allow the bootstrap without `peer-tls = require`. Anyone who can reach a peer port "   \
            "can then bypass ACLs.")                                                                \
@@ -326,14 +331,17 @@
     SWITCH(NO_RESTART, "no-restart",                                                               \
            "If the command exits by itself, exit with its status instead of restarting it.")       \
     SWITCH(NO_ROLES, "no-roles", "Detach all roles.")                                              \
-    VALUE(NODE, "node", "NODE", NODE, node,                                                        \
-          "Catalog node that the instance belongs to (default: this machine's name).",             \
-          USES(IN("proxy",                                                                         \
-                  "Name of this machine in the catalog (default: `RAFTKV_PROXY_NODE`, or none)."), \
-               IN("cluster join", "Name for the proxy of this machine (default: its current "      \
-                                  "name, unless another live machine has that; otherwise its "     \
-                                  "host name).")),                                                 \
-          .conflicts = ARGS_LIST(ARGS_ALL))                                                        \
+    VALUE(                                                                                         \
+        NODE, "node", "NODE", NODE, node,                                                          \
+        "Catalog node that the instance belongs to (default: this machine's name).",               \
+        USES(IN("proxy",                                                                           \
+                "Name of this machine in the catalog (default: `RAFTKV_PROXY_NODE`, or none)."),   \
+             IN("recover",                                                                         \
+                "With `--from-snapshot`, the `node-id` of the node that will use the directory."), \
+             IN("cluster join", "Name for the proxy of this machine (default: its current "        \
+                                "name, unless another live machine has that; otherwise its "       \
+                                "host name).")),                                                   \
+        .conflicts = ARGS_LIST(ARGS_ALL))                                                          \
     VALUE(NODE_IDENTITY, "node-identity", "NAME:DC", IDENTITIES, node_identities,                  \
           "Grant the permissions that the catalog node NAME needs in datacenter DC. May be "       \
           "repeated.")                                                                             \

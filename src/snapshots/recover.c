@@ -1,12 +1,15 @@
 #include "snapshots/recover.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/clock.h"
 #include "base/frame.h"
 #include "base/heap.h"
 #include "base/min.h"
+#include "encryption/keyring.h"
 #include "snapshots/work.h"
 #include "statemachine/history.h"
 #include "statemachine/image/restore.h"
@@ -18,7 +21,10 @@
 #include "storage/log_store_sqlite.h"
 #include "storage/snap_store.h"
 
-enum { PATH_SIZE = 4096, INDEXES_PER_MS = 100 };
+enum { PATH_SIZE = 4096, INDEXES_PER_MS = 100, ORIGIN_SIZE = 64 };
+
+/* The configuration needs a value, but each node uses its own setting. */
+enum { ELECTION_TIMEOUT_MS = 400 };
 
 #define INDEX_GAP UINT64_C(10000000000)   /* more than a day of 100,000 lost entries per second */
 #define EPOCH_MS  UINT64_C(1767225600000) /* 2026-01-01 */
@@ -29,34 +35,15 @@ struct recovering {
     struct data_dir *dir;
     struct log_store *store;
     struct high_water *water;
-    struct membership membership; /* the latest */
+    struct membership membership; /* the latest, and after the checks the new cluster's */
     struct snap_store *snaps;
     struct snap_info loaded; /* the snapshot that the log is applied to; zeros: none */
     bool is_log_outdated;    /* a crash left the log that this snapshot replaces */
     struct sm *sm;
-    raft_index known_index;
-    struct member self; /* of it; known once it was checked */
     struct recovered *ret;
 };
 
 /* ---- what is there ---- */
-
-static enum rk_status apply(struct recovering *recovering, const struct sm_place *place,
-                            struct rk_bytes command)
-{
-    struct sm_result result;
-
-    sm_result_init(&result);
-    const enum rk_status status = sm_apply(recovering->sm, place, command, &result);
-    sm_result_done(&result);
-    struct sm *restored = sm_take_successor(recovering->sm);
-    if (restored != NULL) {
-        sm_free(recovering->sm);
-        recovering->sm = restored;
-    }
-    (void)sm_reclaim(recovering->sm, sm_publish(recovering->sm).version, UINT32_MAX);
-    return status;
-}
 
 static enum rk_status on_entry(void *context, const struct raft_entry *entry)
 {
@@ -75,7 +62,7 @@ static enum rk_status on_entry(void *context, const struct raft_entry *entry)
     }
     const struct sm_place place = {frame.term, frame.index, frame.time_ms};
     if (entry->type == RAFT_ENTRY_COMMAND) {
-        return apply(recovering, &place, frame.body);
+        return offline_apply(&recovering->sm, &place, frame.body);
     }
     sm_skip(recovering->sm, &place);
     return entry->type == RAFT_ENTRY_CONFIG ? membership_decode(frame.body, &recovering->membership)
@@ -129,21 +116,41 @@ static enum rk_status read_snapshot(struct recovering *recovering)
     return RK_OK;
 }
 
-static enum rk_status open_all(struct recovering *recovering, const char *path)
+static bool has_file(const struct recovering *recovering, const char *name)
 {
+    char path[PATH_SIZE];
+
+    (void)snprintf(path, sizeof(path), "%s/%s", recovering->complaint.path, name);
+    return files_exists(path);
+}
+
+/* Without `node`, the directory must exist. */
+static enum rk_status open_all(struct recovering *recovering, const char *node)
+{
+    const char *path = recovering->complaint.path;
     char *text = recovering->complaint.text;
     const size_t text_size = recovering->complaint.text_size;
     char database[PATH_SIZE];
     bool is_new = false;
 
     (void)snprintf(database, sizeof(database), "%s/raft.db", path);
-    if (!files_exists(database)) { /* before data_dir_open() makes a directory of it */
+    /* These checks come before data_dir_open(), which creates the directory. */
+    if (!files_exists(database) && node == NULL) {
         return complaint_refuse(&recovering->complaint, RK_INVALID,
                                 "not a data directory: raft.db is missing");
     }
+    if (!files_exists(database) &&
+        (has_file(recovering, "snapshots") || has_file(recovering, "raft.db-wal") ||
+         has_file(recovering, "high-water"))) {
+        return complaint_refuse(&recovering->complaint, RK_CONFLICT,
+                                "it has some files of a node, but no raft.db; move them elsewhere");
+    }
     enum rk_status status = data_dir_open(path, &recovering->dir, text, text_size);
     if (status == RK_OK) {
-        const struct log_store_sqlite_options options = {.path = database};
+        const struct log_store_sqlite_options options = {.path = database,
+                                                         .node_name = node,
+                                                         .incarnation = rk_random_u64(),
+                                                         .changes_key = !files_exists(database)};
         status = log_store_sqlite_open(&options, &recovering->store, text, text_size);
     }
     if (status == RK_OK) {
@@ -184,6 +191,23 @@ static enum rk_status check_state(struct recovering *recovering)
         (unsigned long long)index);
 }
 
+static struct membership cluster_of_one(const struct member *self, uint32_t election_timeout_ms)
+{
+    struct membership next = {
+        .cluster = {.high = rk_random_u64(), .low = rk_random_u64()},
+        .election_timeout_ms = election_timeout_ms,
+        .members_count = 1,
+        .members = {*self},
+    };
+
+    next.members[0].is_voter = true;
+    next.members[0].is_old_voter = false;
+    next.members[0].is_learner = false;
+    next.members[0].wants_vote = false;
+    next.members[0].replaces = 0;
+    return next;
+}
+
 static enum rk_status check(struct recovering *recovering)
 {
     struct recovered *ret = recovering->ret;
@@ -195,8 +219,7 @@ static enum rk_status check(struct recovering *recovering)
             "this node never joined a cluster: its log has no cluster configuration");
     }
     cluster_id_format(recovering->membership.cluster, ret->former_cluster);
-    if (recovering->cluster_id != NULL &&
-        strcmp(ret->former_cluster, recovering->cluster_id) != 0) {
+    if (strcmp(ret->former_cluster, recovering->cluster_id) != 0) {
         return complaint_refuse(
             &recovering->complaint, RK_CONFLICT,
             "the data directory belongs to cluster %s, which does not match --cluster-id",
@@ -208,35 +231,17 @@ static enum rk_status check(struct recovering *recovering)
             "node %s is not a member of the latest cluster configuration in its log",
             recovering->store->identity.node_name);
     }
-    recovering->self = *self;
     (void)snprintf(ret->node, sizeof(ret->node), "%s", self->name);
     (void)snprintf(ret->peer_address, sizeof(ret->peer_address), "%s", self->peer_address);
     ret->members_lost = recovering->membership.members_count - 1;
     ret->last = recovering->store->bounds.last;
     const struct high_water_mark *mark = high_water_mark(recovering->water);
     ret->lost_index = high_water_is_reached(mark, ret->last) ? 0 : mark->last.index;
+    recovering->membership = cluster_of_one(self, recovering->membership.election_timeout_ms);
     return RK_OK;
 }
 
 /* ---- the snapshot ---- */
-
-static struct membership alone(const struct recovering *recovering)
-{
-    struct membership next = {
-        .cluster = {.high = rk_random_u64(), .low = rk_random_u64()},
-        .election_timeout_ms = recovering->membership.election_timeout_ms,
-        .members_count = 1,
-    };
-
-    next.members[0] = recovering->self;
-    next.members[0].is_voter = true;
-    next.members[0].is_old_voter = false;
-    next.members[0].is_learner = false;
-    next.members[0].wants_vote = false;
-    next.members[0].replaces = 0;
-    cluster_id_format(next.cluster, recovering->ret->cluster);
-    return next;
-}
 
 /* Above every term that is known here, also those that the log has lost: so the mark is passed. */
 static raft_term next_term(const struct recovering *recovering)
@@ -255,21 +260,18 @@ static raft_term next_term(const struct recovering *recovering)
 
 /* No cluster sustains INDEXES_PER_MS, so the clock is ahead of every index, including those after another recovery.
  * If it is not, some clock was wrong. */
-static raft_index next_index(const struct recovering *recovering)
+static raft_index index_after(raft_index last)
 {
-    const raft_index last =
-        rk_max_u64(rk_max_u64(sm_view(recovering->sm).last_applied, recovering->ret->lost_index),
-                   recovering->known_index);
     const raft_index by_clock =
         SM_RECOVERY_INDEX_MIN + (rk_max_u64(rk_wall_ms(), EPOCH_MS) - EPOCH_MS) * INDEXES_PER_MS;
 
     return by_clock > last ? by_clock : last + INDEX_GAP;
 }
 
-static enum rk_status snapshot_write(struct recovering *recovering, struct snap_info *ret)
+static enum rk_status snapshot_write(struct recovering *recovering, raft_index index,
+                                     struct snap_info *ret)
 {
-    const struct raft_entry_id id = {.term = next_term(recovering),
-                                     .index = next_index(recovering)};
+    const struct raft_entry_id id = {.term = next_term(recovering), .index = index};
     struct snap_work work = {.store = recovering->snaps};
     struct snap_job *job = snap_job_new(SNAP_TAKE);
 
@@ -278,7 +280,7 @@ static enum rk_status snapshot_write(struct recovering *recovering, struct snap_
     job->info = (struct snap_info){.ref.id = id,
                                    .chain = rk_random_u64(),
                                    .config_index = id.index,
-                                   .membership = alone(recovering)};
+                                   .membership = recovering->membership};
     for (bool is_done = snap_work_run(&work, job); !is_done;) {
         is_done = snap_work_slice(&work) != NULL;
     }
@@ -315,7 +317,6 @@ static enum rk_status log_replace(struct log_store *store, const struct snap_inf
 static enum rk_status entry_append(struct recovering *recovering)
 {
     struct log_store *store = recovering->store;
-    const struct membership next = alone(recovering);
     const struct rk_frame_place place = {.term = next_term(recovering),
                                          .index = store->bounds.last.index + 1,
                                          .time_ms = sm_view(recovering->sm).time_ms,
@@ -324,7 +325,7 @@ static enum rk_status entry_append(struct recovering *recovering)
 
     rk_buf_init(&frame, RK_FRAME_SIZE_MAX);
     const size_t begin = rk_frame_begin(&frame, RAFT_ENTRY_CONFIG);
-    membership_encode(&next, &frame);
+    membership_encode(&recovering->membership, &frame);
     rk_frame_end(&frame, begin);
     (void)rk_frame_seal(frame.data, (uint32_t)frame.size, &place);
     const struct raft_entry entry = {.id = {.term = place.term, .index = place.index},
@@ -350,26 +351,11 @@ static bool has_room(const struct recovering *recovering)
            !space.is_nearly_full;
 }
 
-static enum rk_status change(struct recovering *recovering)
+static enum rk_status high_water_follow(struct recovering *recovering)
 {
-    struct log_store *store = recovering->store;
-    struct snap_info info;
+    const struct log_store *store = recovering->store;
+    enum rk_status status = high_water_vote(recovering->water, &store->hard_state);
 
-    const bool can_append =
-        !recovering->is_log_outdated && store->bounds.last.index >= recovering->loaded.ref.id.index;
-    enum rk_status status =
-        has_room(recovering) || !can_append ? snapshot_write(recovering, &info) : RK_FULL;
-    if (status == RK_OK) {
-        status = log_replace(store, &info);
-    } else if (status == RK_FULL && can_append) {
-        status = entry_append(recovering);
-    }
-    if (status != RK_OK) {
-        return complaint_refuse(&recovering->complaint, status,
-                                "cannot store the new configuration: %s", rk_status_text(status));
-    }
-    recovering->ret->entry = store->bounds.last;
-    status = high_water_vote(recovering->water, &store->hard_state);
     if (status == RK_OK) {
         status =
             high_water_advance(recovering->water, store->bounds.last, store->bounds.last_chain);
@@ -385,18 +371,60 @@ static enum rk_status change(struct recovering *recovering)
     return RK_OK;
 }
 
-enum rk_status recover(const char *data_dir, const char *cluster_id, raft_index known_index,
-                       struct recovered *ret, char *message, size_t message_size)
+static enum rk_status change(struct recovering *recovering)
+{
+    struct log_store *store = recovering->store;
+    const raft_index index =
+        index_after(rk_max_u64(sm_view(recovering->sm).last_applied, recovering->ret->lost_index));
+    struct snap_info info;
+
+    const bool can_append =
+        !recovering->is_log_outdated && store->bounds.last.index >= recovering->loaded.ref.id.index;
+    enum rk_status status =
+        has_room(recovering) || !can_append ? snapshot_write(recovering, index, &info) : RK_FULL;
+    if (status == RK_OK) {
+        status = log_replace(store, &info);
+    } else if (status == RK_FULL && can_append) {
+        status = entry_append(recovering);
+    }
+    if (status != RK_OK) {
+        return complaint_refuse(&recovering->complaint, status,
+                                "cannot store the new configuration: %s", rk_status_text(status));
+    }
+    recovering->ret->entry = store->bounds.last;
+    return high_water_follow(recovering);
+}
+
+static struct recovering *recovering_new(const char *data_dir, struct recovered *ret, char *message,
+                                         size_t message_size)
 {
     struct recovering *recovering = rk_heap_zalloc(1, sizeof(*recovering));
 
     *ret = (struct recovered){.members_lost = 0};
     recovering->complaint =
         (struct complaint){.path = data_dir, .text = message, .text_size = message_size};
-    recovering->cluster_id = cluster_id;
     recovering->ret = ret;
-    recovering->known_index = known_index;
-    enum rk_status status = open_all(recovering, data_dir);
+    return recovering;
+}
+
+static void recovering_end(struct recovering *recovering)
+{
+    cluster_id_format(recovering->membership.cluster, recovering->ret->cluster);
+    sm_free(recovering->sm);
+    snap_store_close(recovering->snaps);
+    high_water_close(recovering->water);
+    log_store_close(recovering->store);
+    data_dir_close(recovering->dir);
+    rk_heap_free(recovering);
+}
+
+enum rk_status recover(const char *data_dir, const char *cluster_id, struct recovered *ret,
+                       char *message, size_t message_size)
+{
+    struct recovering *recovering = recovering_new(data_dir, ret, message, message_size);
+
+    recovering->cluster_id = cluster_id;
+    enum rk_status status = open_all(recovering, NULL);
     if (status == RK_OK) {
         status = read_snapshot(recovering);
     }
@@ -412,11 +440,146 @@ enum rk_status recover(const char *data_dir, const char *cluster_id, raft_index 
     if (status == RK_OK) {
         status = change(recovering);
     }
-    sm_free(recovering->sm);
-    snap_store_close(recovering->snaps);
-    high_water_close(recovering->water);
-    log_store_close(recovering->store);
-    data_dir_close(recovering->dir);
-    rk_heap_free(recovering);
+    recovering_end(recovering);
+    return status;
+}
+
+/* ---- from a backup ---- */
+
+static const char origin_name[] = "rebuilt-from";
+
+static void origin_format(const struct recovering *recovering, const struct backup_source *backup,
+                          char ret[ORIGIN_SIZE])
+{
+    char cluster[CLUSTER_ID_TEXT_SIZE];
+
+    cluster_id_format(recovering->membership.cluster, cluster);
+    (void)snprintf(ret, ORIGIN_SIZE, "%s %016" PRIx64 "\n", cluster, backup->summary.file_digest);
+}
+
+/* The file is written first. It counts only once the directory belongs to the cluster that it names. */
+static enum rk_status origin_write(struct recovering *recovering,
+                                   const struct backup_source *backup)
+{
+    const char *path = data_dir_path(recovering->dir, origin_name);
+    char origin[ORIGIN_SIZE];
+    FILE *file = fopen(path, "we");
+
+    origin_format(recovering, backup, origin);
+    bool is_written =
+        file != NULL && fputs(origin, file) >= 0 && fflush(file) == 0 && fsync(fileno(file)) == 0;
+    is_written &= file != NULL && fclose(file) == 0;
+    return is_written && files_sync_directory_of(path)
+               ? RK_OK
+               : complaint_refuse_errno(&recovering->complaint, "cannot write rebuilt-from");
+}
+
+/* Succeeds if the directory's data began with this backup. */
+static enum rk_status origin_check(struct recovering *recovering,
+                                   const struct backup_source *backup)
+{
+    const struct log_store *store = recovering->store;
+    char found[ORIGIN_SIZE] = "";
+    char origin[ORIGIN_SIZE];
+    FILE *file = fopen(data_dir_path(recovering->dir, origin_name), "re");
+
+    if (file != NULL) {
+        (void)!fread(found, 1, sizeof(found) - 1, file);
+        (void)fclose(file);
+    }
+    const bool has_cluster = store->snapshots_count > 0 &&
+                             membership_decode(store->snapshots[store->snapshots_count - 1].config,
+                                               &recovering->membership) == RK_OK;
+    origin_format(recovering, backup, origin);
+    recovering->ret->was_rebuilt = has_cluster && strcmp(found, origin) == 0;
+    return recovering->ret->was_rebuilt
+               ? RK_OK
+               : complaint_refuse(&recovering->complaint, RK_CONFLICT,
+                                  "it already has data, so nothing was restored. To start anew, "
+                                  "stop all nodes, and move its contents elsewhere");
+}
+
+/* The other nodes are learners that become voters, as after `raftkv member add`. */
+static enum rk_status members_set(struct recovering *recovering, const struct rebuild *rebuild)
+{
+    enum rk_status status = RK_OK;
+
+    for (uint32_t i = 0; status == RK_OK && i < rebuild->members_count; i++) {
+        struct member member = rebuild->members[i];
+        member.id = (rk_random_u64() >> 11) | 1; /* 53 bits, which JSON holds exactly */
+        if (i == 0) {
+            member.incarnation = recovering->store->identity.incarnation;
+            recovering->membership = cluster_of_one(&member, ELECTION_TIMEOUT_MS);
+        } else {
+            member.is_learner = true;
+            member.wants_vote = true;
+            status = membership_add(&recovering->membership, &member);
+        }
+        status = member_texts_are_legal(&member) ? status : RK_INVALID;
+    }
+    return status == RK_OK ? RK_OK
+                           : complaint_refuse(&recovering->complaint, status,
+                                              "the names or addresses of the members are invalid");
+}
+
+static enum rk_status state_store(struct recovering *recovering, const struct backup_source *backup)
+{
+    const struct raft_entry_id first = {.term = next_term(recovering),
+                                        .index = index_after(backup->summary.about.id.index)};
+    struct snap_info info;
+    const char *why = NULL;
+    enum rk_status status = backup_state_build(backup, first, &recovering->sm, &why);
+
+    if (status != RK_OK) {
+        return complaint_refuse(&recovering->complaint, status, "cannot read the backup: %s", why);
+    }
+    status = has_room(recovering)
+                 ? snapshot_write(recovering, sm_view(recovering->sm).last_applied, &info)
+                 : RK_FULL;
+    if (status == RK_OK) {
+        status = log_replace(recovering->store, &info);
+    }
+    if (status != RK_OK) {
+        return complaint_refuse(&recovering->complaint, status,
+                                "cannot store the backup's data: %s", rk_status_text(status));
+    }
+    recovering->ret->entry = info.ref.id;
+    return high_water_follow(recovering);
+}
+
+static enum rk_status directory_fill(struct recovering *recovering, const struct rebuild *rebuild)
+{
+    const struct log_store *store = recovering->store;
+
+    /* A node that has waited to join a cluster leaves a database without entries. So does an interrupted rebuild. */
+    if (store->bounds.last.index > 0 || store->snapshots_count > 0 ||
+        high_water_mark(recovering->water)->last.index > 0) {
+        return origin_check(recovering, &rebuild->backup);
+    }
+    if (keyring_is_change_due() && log_store_set_erasing(recovering->store, true) != RK_OK) {
+        return complaint_refuse(&recovering->complaint, RK_IO, "cannot record the encryption key");
+    }
+    enum rk_status status = members_set(recovering, rebuild);
+    if (status == RK_OK) {
+        status =
+            snap_store_file_open(data_dir_path(recovering->dir, "snapshots"), &recovering->snaps,
+                                 recovering->complaint.text, recovering->complaint.text_size);
+    }
+    if (status == RK_OK) {
+        status = origin_write(recovering, &rebuild->backup);
+    }
+    return status == RK_OK ? state_store(recovering, &rebuild->backup) : status;
+}
+
+enum rk_status recover_from_backup(const char *data_dir, const struct rebuild *rebuild,
+                                   struct recovered *ret, char *message, size_t message_size)
+{
+    struct recovering *recovering = recovering_new(data_dir, ret, message, message_size);
+    enum rk_status status = open_all(recovering, rebuild->members[0].name);
+
+    if (status == RK_OK) {
+        status = directory_fill(recovering, rebuild);
+    }
+    recovering_end(recovering);
     return status;
 }

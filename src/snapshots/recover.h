@@ -1,4 +1,4 @@
-/* recover.h -- turns one node into a new single-node cluster after a permanent loss of quorum.
+/* recover.h -- founds a new cluster on a surviving data directory, or on a backup.
  *
  * Recovery applies the whole log, including entries that never reached a majority, and replaces it with a snapshot
  * that has only this node and a new cluster ID. Its term is above every term that the node knows, and its index is
@@ -15,6 +15,7 @@
 #include "base/limits.h"
 #include "base/status.h"
 #include "raft/types.h"
+#include "snapshots/backup_state.h"
 #include "statemachine/membership.h"
 
 enum { RECOVER_MESSAGE_SIZE = 1024 };
@@ -28,16 +29,29 @@ struct recovered {
     struct raft_entry_id last;  /* last log entry before the recovery */
     struct raft_entry_id entry; /* the position of the snapshot or appended entry */
     raft_index lost_index;      /* former last index, if the log has lost entries; else 0 */
+    bool was_rebuilt; /* an earlier call has restored this backup here, and nothing was changed */
 };
 
-/* `cluster_id` must be NULL or match the directory's, to guard against recovering the wrong one. The new index is also
- * above `known_index`.
- * Errors: RK_BUSY (a
- * node is using it), RK_CONFLICT (wrong cluster, or the node is not a member), RK_CORRUPT (log or newest
- * snapshot), RK_INVALID, RK_IO, RK_FULL. `message` gives the reason. Nothing changes until the snapshot is
+/* `cluster_id` must match the directory's, to guard against recovering the wrong one.
+ * Errors: RK_BUSY (a node is using it), RK_CONFLICT (wrong cluster, or the node is not a member), RK_CORRUPT (log or
+ * newest snapshot), RK_INVALID, RK_IO, RK_FULL. `message` gives the reason. Nothing changes until the snapshot is
  * durable; the message of a later error says that it was written. */
 RK_MUST_USE enum rk_status recover(const char *data_dir, const char *cluster_id,
-                                   raft_index known_index, struct recovered *ret, char *message,
-                                   size_t message_size);
+                                   struct recovered *ret, char *message, size_t message_size);
+
+struct rebuild {
+    struct backup_source backup;
+    /* Only the names and peer addresses are used. The first is this node, and the others join it when they start. */
+    struct member members[RAFT_VOTERS_MAX];
+    uint32_t members_count;
+};
+
+/* Creates the data directory, or fills one that has no data, and encrypts it with the keyring's wanted key. After a
+ * crash, the directory has all of the backup or no data, and the call can be repeated. It sets only `cluster`, `entry` and
+ * `was_rebuilt` in *ret.
+ * Errors: RK_CONFLICT (the directory has other data, or is another node's), and those of recover(). */
+RK_MUST_USE enum rk_status recover_from_backup(const char *data_dir, const struct rebuild *rebuild,
+                                               struct recovered *ret, char *message,
+                                               size_t message_size);
 
 #endif

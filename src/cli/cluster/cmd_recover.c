@@ -1,7 +1,12 @@
-/* raftkv recover: one node's directory becomes a cluster of its own, when the others are gone for good. */
+/* raftkv recover: founds a new cluster on one node's data directory or on a backup, when the quorum is gone for good. */
+#include <string.h>
+
+#include "base/heap.h"
 #include "base/text/json_write.h"
+#include "cli/backup_check.h"
 #include "cli/cli.h"
 #include "cli/output.h"
+#include "options/table.h"
 #include "snapshots/recover.h"
 
 enum { REPORT_SIZE_MAX = 64 * 1024 };
@@ -56,17 +61,109 @@ static void warn(const struct cli *cli, const struct recovered *recovered)
         recovered->members_lost, recovered->members_lost == 1 ? "" : "s");
 }
 
+/* Parses the list as raftkvd does, and puts this node first. */
+static bool members_parse(const struct cli *cli, const struct args *args, struct rebuild *ret)
+{
+    static const char key[] = "initial-cluster";
+    struct options *options = rk_heap_zalloc(1, sizeof(*options));
+    char why[RECOVER_MESSAGE_SIZE] = "it does not have the node that --node names";
+    uint32_t count = 1;
+
+    if (options_row_set(options_row_find(key, strlen(key)), args->initial_cluster, options, why,
+                        sizeof(why)) == RK_OK) {
+        for (uint32_t i = 0; i < options->initial_cluster_count; i++) {
+            const struct options_peer *peer = &options->initial_cluster[i];
+            const uint32_t at = strcmp(peer->name, args->node) == 0 ? 0 : count++;
+            if (at < RAFT_VOTERS_MAX) {
+                memcpy(ret->members[at].name, peer->name, sizeof(peer->name));
+                memcpy(ret->members[at].peer_address, peer->address, sizeof(peer->address));
+            }
+        }
+    }
+    rk_heap_free(options);
+    ret->members_count = count;
+    if (ret->members[0].name[0] == '\0') {
+        cli_note(cli, "--initial-cluster: %s", why);
+    }
+    return ret->members[0].name[0] != '\0';
+}
+
+static void rebuild_report(const struct cli *cli, const struct args *args,
+                           const struct rebuild *rebuild, const struct recovered *recovered)
+{
+    if (recovered->was_rebuilt) {
+        cli_note(cli, "%s was already built from this backup, and keeps its current data",
+                 args->data_dir);
+    }
+    if (args->json) {
+        /* The name has only characters that need no escape. */
+        fprintf(cli->out, "{\"node\": \"%s\", \"cluster_id\": \"%s\", \"changed\": %s}\n",
+                args->node, recovered->cluster, recovered->was_rebuilt ? "false" : "true");
+    } else if (!recovered->was_rebuilt) {
+        backup_describe(cli->out, args->from_snapshot, ": restored: ", &rebuild->backup.summary);
+        fprintf(cli->out, "Start %s, which is the first member of cluster %s.\n", args->node,
+                recovered->cluster);
+        if (rebuild->members_count > 1) {
+            fputs("When it is ready, start the other nodes with empty data directories.\n",
+                  cli->out);
+        }
+    }
+}
+
+static enum cli_exit rebuild_run(const struct cli *cli, const struct args *args)
+{
+    char message[RECOVER_MESSAGE_SIZE];
+    struct rebuild rebuild = {.members_count = 0};
+    struct recovered recovered;
+    struct backup_disk disk;
+
+    if (args->data_dir == NULL || args->node == NULL || args->initial_cluster == NULL) {
+        return cli_fail(cli, CLI_USAGE,
+                        "--from-snapshot needs --data-dir, --node and --initial-cluster");
+    }
+    if (!members_parse(cli, args, &rebuild)) {
+        return CLI_USAGE;
+    }
+    enum rk_status status = backup_check(cli, args->from_snapshot, &disk, &rebuild.backup);
+    if (status == RK_CONFLICT) {
+        cli_note(cli, "%s is encrypted; name a file that has its key with --encryption-key-file",
+                 args->from_snapshot);
+    }
+    if (status == RK_OK) {
+        /* The other commands only decrypt with the file. */
+        if (args->encryption_key_file != NULL) {
+            status = keyring_load(args->encryption_key_file, true, message, sizeof(message));
+        }
+        if (status == RK_OK) {
+            status =
+                recover_from_backup(args->data_dir, &rebuild, &recovered, message, sizeof(message));
+        }
+        if (status == RK_OK) {
+            rebuild_report(cli, args, &rebuild, &recovered);
+        } else {
+            cli_note(cli, "%s", message);
+        }
+    }
+    backup_disk_close(&disk);
+    return status == RK_OK ? CLI_DONE : CLI_REFUSED;
+}
+
 enum cli_exit cmd_recover(struct cli *cli, const struct args *args)
 {
     char message[RECOVER_MESSAGE_SIZE];
     struct recovered recovered;
 
+    if (args_has(args, ARGS_FROM_SNAPSHOT)) {
+        return rebuild_run(cli, args);
+    }
+    if (args_has(args, ARGS_NODE) || args_has(args, ARGS_INITIAL_CLUSTER)) {
+        return cli_fail(cli, CLI_USAGE, "--node and --initial-cluster need --from-snapshot");
+    }
     if (!args_has(args, ARGS_DATA_DIR) || !args_has(args, ARGS_CLUSTER_ID)) {
         fputs("raftkv: recover needs --data-dir and --cluster-id\n", cli->err);
         return CLI_USAGE;
     }
-    if (recover(args->data_dir, args->cluster_id, 0, &recovered, message, sizeof(message)) !=
-        RK_OK) {
+    if (recover(args->data_dir, args->cluster_id, &recovered, message, sizeof(message)) != RK_OK) {
         fprintf(cli->err, "raftkv: recover: %s\n", message);
         return CLI_REFUSED;
     }

@@ -5,7 +5,7 @@
 #include "backup/backup_file.h"
 #include "base/net/http_status.h"
 #include "base/text/json_write.h"
-#include "cli/backup_disk.h"
+#include "cli/backup_check.h"
 #include "cli/call.h"
 #include "cli/cli.h"
 #include "cli/cluster/backup_download.h"
@@ -163,28 +163,6 @@ static void report_text(struct rk_buf *buf, const struct backup_summary *summary
     line(buf, "services        ", summary->services_count);
 }
 
-static void report_line(struct rk_buf *buf, const char *path, const char *verdict,
-                        const struct backup_summary *summary)
-{
-    output_append_safe(
-        buf, (struct rk_bytes){.data = (const uint8_t *)path, .size = (uint32_t)strlen(path)});
-    rk_buf_append_text(buf, verdict);
-    rk_buf_append_u64(buf, summary->packed_size);
-    rk_buf_append_text(buf, " bytes, ");
-    if (summary->about.key.number != 0) {
-        rk_buf_append_text(buf, "encrypted with key ");
-        rk_buf_append_u64(buf, summary->about.key.number);
-        rk_buf_append_text(buf, ", ");
-    }
-    if (!summary->is_opaque) {
-        rk_buf_append_u64(buf, summary->keys_count);
-        rk_buf_append_text(buf, " keys, ");
-    }
-    rk_buf_append_text(buf, "index ");
-    rk_buf_append_u64(buf, summary->about.id.index);
-    rk_buf_append_byte(buf, '\n');
-}
-
 /* `verdict` NULL: all that is known; else one line with it. */
 static void report(const struct cli *cli, const struct args *args, const char *verdict,
                    const struct backup_summary *summary)
@@ -195,7 +173,7 @@ static void report(const struct cli *cli, const struct args *args, const char *v
     if (args->json) {
         report_json(&buf, args->words[2], summary);
     } else if (verdict != NULL) {
-        report_line(&buf, args->words[2], verdict, summary);
+        backup_describe(cli->out, args->words[2], verdict, summary);
     } else {
         report_text(&buf, summary);
     }

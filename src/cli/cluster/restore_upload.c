@@ -1,6 +1,5 @@
 #include "cli/cluster/restore_upload.h"
 
-#include <fnmatch.h>
 #include <inttypes.h>
 #include <string.h>
 
@@ -20,7 +19,6 @@ struct upload {
     const struct cli *cli;
     const char *url;
     bool keeps_tokens;
-    bool is_init; /* the cluster is new, so it has nothing to lose */
     uint64_t deadline_ms;
     snap_read *read;
     void *context;
@@ -132,19 +130,12 @@ static void plaintext_members_print(FILE *err, const struct survey *survey)
     }
 }
 
-/* In a new cluster, every ACL object of the backup is an addition. */
-static bool is_addition(const char *warning)
-{
-    return warning != NULL && (fnmatch("the * was added", warning, 0) == 0 ||
-                               fnmatch("the token * has become valid", warning, 0) == 0);
-}
-
 static void warnings_print(const struct upload *upload)
 {
     FILE *err = upload->cli->err;
     json_t *report = reply_parse(&upload->response);
     const json_t *warnings = json_object_get(report, "Warnings");
-    const json_t *notes = upload->is_init ? NULL : json_object_get(report, "Notes");
+    const json_t *notes = json_object_get(report, "Notes");
     const uint64_t omitted_count = reply_take_number(report, "Omitted");
 
     if (warnings == NULL) {
@@ -153,12 +144,8 @@ static void warnings_print(const struct upload *upload)
               err);
     }
     for (size_t i = 0; i < json_array_size(warnings); i++) {
-        const char *warning = json_string_value(json_array_get(warnings, i));
-        if (upload->is_init && is_addition(warning)) {
-            continue;
-        }
         fputs(WARNING, err);
-        output_escaped(err, rk_bytes_of(warning));
+        output_escaped(err, rk_bytes_of(json_string_value(json_array_get(warnings, i))));
         fputc('\n', err);
     }
     if (omitted_count > 0) {
@@ -201,7 +188,6 @@ bool restore_upload(const struct cli *cli, const struct args *args, struct backu
 {
     struct upload upload = {.cli = cli,
                             .keeps_tokens = args_has(args, ARGS_KEEP_TOKENS),
-                            .is_init = args_has(args, ARGS_RESTORE),
                             .deadline_ms = rk_monotonic_ms() + args->timeout_ms};
 
     /* The members are queried first, because the restore may invalidate the caller's token. */

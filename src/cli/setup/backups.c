@@ -4,8 +4,6 @@
 #include "cli/setup/node_process.h"
 #include "cli/setup/requests.h"
 
-static const char suspended_setting[] = "# After the restore: backup-dir";
-
 static bool settings_write(struct site *site, const char *description)
 {
     const struct path client = site_path(site, "client.env");
@@ -50,25 +48,6 @@ bool backups_add_directory(const struct site *site)
             directory.text);
     return site_edit(site, "raftkv.conf", SITE_PUBLIC,
                      (const char *const[][2]){{"backup-dir", directory.text}, {NULL, NULL}});
-}
-
-static bool setting_rename(const struct site *site, const char *from, const char *to)
-{
-    struct path value;
-
-    return !site_setting(site, "raftkv.conf", from, value.text, PATH_MAX) ||
-           site_edit(site, "raftkv.conf", SITE_PUBLIC,
-                     (const char *const[][2]){{from, NULL}, {to, value.text}, {NULL, NULL}});
-}
-
-bool backups_suspend(const struct site *site)
-{
-    return setting_rename(site, "backup-dir", suspended_setting);
-}
-
-bool backups_resume(const struct site *site)
-{
-    return setting_rename(site, suspended_setting, "backup-dir");
 }
 
 bool backups_set_up(struct site *site, const char *node_name)

@@ -16,9 +16,4 @@ struct path backups_directory(const struct site *site);
  * the quorum. */
 bool backups_add_directory(const struct site *site);
 
-/* These turn backup-dir into a comment and back, for the node's next start. Before a restore, the node would store an empty
- * backup, which an operator could take for the newest one of the lost cluster. */
-bool backups_suspend(const struct site *site);
-bool backups_resume(const struct site *site);
-
 #endif

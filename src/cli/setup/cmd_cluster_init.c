@@ -15,7 +15,7 @@
 
 enum { REASON_SIZE = 512 };
 
-/* Exists from the first change of a --restore until its end. The node's data may be replaced meanwhile. */
+/* Exists from the first change of a --restore until its end. */
 static const char restore_marker[] = "restore-unfinished";
 
 struct init {
@@ -23,7 +23,7 @@ struct init {
     struct path folder; /* the private one */
     const char *source; /* that folder, or the copy in --private */
     bool restores;
-    uint64_t backup_index;
+    struct first_data backup;
     bool keeps_data;
     struct path ca;
     struct invitation own; /* its token is the management token */
@@ -120,12 +120,15 @@ static bool member_prepare(struct init *init)
     if (is_unfinished(site) || has_data(site)) {
         return true;
     }
-    if (!init->restores && path_exists(path_join(init->source, "addresses").text)) {
+    if (init->restores) {
+        return members_are_gone(init);
+    }
+    if (path_exists(path_join(init->source, "addresses").text)) {
         data_loss_report(init);
         return false;
     }
     const struct path value = site_path(site, "initial.token");
-    return members_are_gone(init) && restore_mark(init) &&
+    return members_are_gone(init) &&
            site_install(site, "initial.token", SITE_NODE_SECRET,
                         init->own.fields[INVITATION_TOKEN]) &&
            node_process_configure(site,
@@ -139,8 +142,7 @@ static bool restore_check(struct init *init, const char *backup)
 {
     const struct site *site = &init->site;
     const struct path marker = site_path(site, restore_marker);
-    const bool is_resumed =
-        (!member_files_exist(site) || is_unfinished(site)) && path_exists(marker.text);
+    const bool is_resumed = path_exists(marker.text);
 
     if (backup == NULL) {
         if (is_resumed) {
@@ -159,7 +161,7 @@ static bool restore_check(struct init *init, const char *backup)
                  site->data.text);
         return false;
     }
-    return first_data_check(site, backup, init->source, &init->backup_index);
+    return first_data_check(site, backup, init->source, &init->backup);
 }
 
 /* The copy does not get the original's addresses until the cluster exists. */
@@ -171,6 +173,22 @@ static bool folder_import(struct init *init)
            member_files_check_cluster(&init->site, &init->own) &&
            ((member_files_exist(&init->site) && has_data(&init->site)) || members_are_gone(init)) &&
            restore_mark(init) && private_folder_import(&init->site, init->source);
+}
+
+/* A node that is to get a backup has `join` from the beginning, so that no reboot makes it found an empty cluster. */
+static bool member_create(struct init *init)
+{
+    struct site *site = &init->site;
+    char peer[INVITATION_ADDRESS_SIZE];
+
+    if (init->restores) {
+        invitation_address(init->own.fields[INVITATION_HOST], INVITATION_PEER_PORT, peer);
+        invitation_set(&init->own, INVITATION_JOIN, rk_bytes_of(peer));
+    }
+    return members_are_gone(init) && restore_mark(init) &&
+           (init->keeps_data ? single_node_keep(site, &init->own) : single_node_set_aside(site)) &&
+           member_files_create(site, &init->own,
+                               init->restores ? NULL : init->own.fields[INVITATION_TOKEN]);
 }
 
 static bool files_prepare(struct init *init, const struct args *args)
@@ -207,11 +225,7 @@ static bool files_prepare(struct init *init, const struct args *args)
            private_folder_read(site->cli, folder, "management.token", &init->own,
                                INVITATION_TOKEN) &&
            member_files_check_cluster(site, &init->own) &&
-           (is_new ? members_are_gone(init) && restore_mark(init) &&
-                         (init->keeps_data ? single_node_keep(site, &init->own)
-                                           : single_node_set_aside(site)) &&
-                         member_files_create(site, &init->own, init->own.fields[INVITATION_TOKEN])
-                   : member_prepare(init));
+           (is_new ? member_create(init) : member_prepare(init));
 }
 
 /* A new leader raises the feature level and creates the management token just after it is elected. */
@@ -259,8 +273,7 @@ static bool bootstrap_end(const struct init *init)
     char peer[INVITATION_ADDRESS_SIZE];
 
     invitation_address(init->own.fields[INVITATION_HOST], INVITATION_PEER_PORT, peer);
-    return backups_resume(&init->site) &&
-           node_process_configure(&init->site,
+    return node_process_configure(&init->site,
                                   (const char *const[][2]){{"acl-initial-token-file", NULL},
                                                            {"initial-cluster", NULL},
                                                            {"join", peer},
@@ -296,9 +309,9 @@ static bool node_configure(struct init *init, const struct args *args)
     struct site *site = &init->site;
     struct path token;
     char expires[RENEWAL_TIME_SIZE];
-    const bool is_bootstrapping = is_unfinished(site);
+    const bool is_bootstrapping = is_unfinished(site) || init->restores;
     const bool could_bootstrap =
-        is_bootstrapping ||
+        is_unfinished(site) ||
         site_setting(site, "raftkv.conf", "initial-cluster", token.text, PATH_MAX);
     const bool serves_dns =
         site_setting(site, "raftkv.conf", "dns-token-file", token.text, PATH_MAX);
@@ -316,10 +329,8 @@ static bool node_configure(struct init *init, const struct args *args)
     const bool is_started = renewal_is_needed(site, &init->own)
                                 ? renewal_run(site, &init->own, expires)
                                 : node_process_start(site);
-    if (!is_started || !node_wait(init, is_bootstrapping) ||
-        (init->restores && !(first_data_raise_index(site, init->backup_index) &&
-                             node_wait(init, true) && first_data_restore(site, args))) ||
-        (wants_dns && !dns_enable(init)) || (could_bootstrap && !bootstrap_end(init))) {
+    if (!is_started || !node_wait(init, is_bootstrapping) || (wants_dns && !dns_enable(init)) ||
+        (could_bootstrap && !bootstrap_end(init))) {
         return false;
     }
     return (!node_process_needs_restart(site) ||
@@ -380,14 +391,16 @@ static bool init_run(struct init *init, const struct args *args)
     init->ca = site_path(site, "ca.pem");
     const struct path marker = site_path(site, restore_marker);
     if (!files_prepare(init, args) || !restore_mark(init) ||
-        (init->restores && !backups_suspend(site))) {
+        (init->restores &&
+         !first_data_restore(site, &init->backup, init->own.fields[INVITATION_TOKEN]))) {
         return false;
     }
     member_files_address(site, init->address);
     return requests_connect(site->cli, init->address, init->ca.text,
                             init->own.fields[INVITATION_TOKEN]) &&
-           node_configure(init, args) && site_remove(site, marker.text) && addresses_record(init) &&
-           backups_set_up(site, init->own.fields[INVITATION_NAME]) && backups_add_directory(site);
+           node_configure(init, args) && addresses_record(init) &&
+           backups_set_up(site, init->own.fields[INVITATION_NAME]) && backups_add_directory(site) &&
+           site_remove(site, marker.text);
 }
 
 enum cli_exit cmd_cluster_init(struct cli *cli, const struct args *args)
@@ -407,9 +420,12 @@ enum cli_exit cmd_cluster_init(struct cli *cli, const struct args *args)
     }
     if (is_done && init.keeps_data) {
         fputs("The node's clients now need its new address, the CA and a token.\n", cli->out);
+    }
+    if (is_done && (init.keeps_data || init.restores)) {
         loopback_hosts_warn(cli);
     }
     cli->credentials.ca = NULL;
+    first_data_close(&init.backup);
     site_close(&init.site);
     invitation_done(&init.own);
     return is_done ? CLI_DONE : CLI_REFUSED;

@@ -1,5 +1,6 @@
 /* A preloaded library that kills the program before its Nth step, where N is RK_INTERRUPT_AT. A step is a call that
- * changes a directory, starts or signals a process, or opens a connection. Child processes are not affected. */
+ * changes a directory, starts or signals a process, or opens a connection. With RK_INTERRUPT_SYNCS, so is a sync.
+ * Child processes are not affected. */
 #include <dlfcn.h>
 #include <signal.h>
 #include <spawn.h>
@@ -11,20 +12,22 @@
 #include <unistd.h>
 
 static long steps_left;
+static const char *sync_path; /* NULL: a sync is no step */
 
 __attribute__((constructor)) static void begin(void)
 {
     const char *text = getenv("RK_INTERRUPT_AT");
 
     steps_left = text != NULL ? strtol(text, NULL, 10) : 0;
+    sync_path = getenv("RK_INTERRUPT_SYNCS") != NULL ? "" : NULL;
     (void)unsetenv("LD_PRELOAD");
 }
 
 /* Scratch files for the check of the data directory are not part of the machine's state. */
 static void step(const char *call, const char *path)
 {
-    if (strstr(path, "/raftkv-setup-") == NULL && strstr(path, "/raftkv-inspect-") == NULL &&
-        --steps_left == 0) {
+    if (path != NULL && strstr(path, "/raftkv-setup-") == NULL &&
+        strstr(path, "/raftkv-inspect-") == NULL && --steps_left == 0) {
         fprintf(stderr, "interrupted before %s %s\n", call, path);
         (void)raise(SIGKILL);
     }
@@ -51,5 +54,7 @@ INTERCEPT(posix_spawnp, argv[1],
           (pid_t * pid, const char *file, const posix_spawn_file_actions_t *actions,
            const posix_spawnattr_t *attributes, char *const argv[], char *const envp[]),
           pid, file, actions, attributes, argv, envp)
+INTERCEPT(fsync, sync_path, (int fd), fd)
+INTERCEPT(fdatasync, sync_path, (int fd), fd)
 INTERCEPT(connect, "", (int fd, __CONST_SOCKADDR_ARG address, socklen_t size), fd, address, size)
 /* NOLINTEND(readability-inconsistent-declaration-parameter-name) */

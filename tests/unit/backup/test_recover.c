@@ -101,10 +101,9 @@ START_TEST(node_is_alone_in_a_term_above_all_that_it_knows)
     log_write();
     mark_write();
     cluster_id_format(cluster, text);
-    const enum rk_status status =
-        recover(dir, text, 70000000000000, &recovered, message, sizeof(message));
+    const enum rk_status status = recover(dir, text, &recovered, message, sizeof(message));
     ck_assert_msg(status == RK_OK, "%s", message);
-    ck_assert_uint_gt(recovered.entry.index, 70000000000000);
+    ck_assert_uint_gt(recovered.entry.index, 10000000000);
     ck_assert_uint_eq(recovered.entry.term, VOTE_TERM + 1);
 
     struct log_store *store = store_open();
