@@ -43,3 +43,7 @@ backup:
   schedule: "17 3 * * *"
   keep: 14
   tokenSecret: ""         # admin.token, a management token; empty: aclSecret
+
+# The name of a file on backup.claim. While it is set, the release has no members, and a Job builds the first member's volume
+# from that backup. See "Rebuilding from a backup" in docs/guides/kubernetes.md.
+restore: ""

@@ -10,7 +10,7 @@ from typing import Any
 
 import yaml
 from harness.cases import Failure, cases_in, check, run_cases, same
-from harness.cluster import Node
+from harness.cluster import Cluster, Node
 from harness.waiting import wait_for
 from sandbox import BUILD, SOURCE, run, skip_without
 
@@ -183,10 +183,44 @@ def test_backup_job_saves_and_rotates() -> None:
         run(BUILD / "raftkv", "snapshot", "verify", new)
 
 
+def test_restore_job_prepares_the_first_volume() -> None:
+    root = os.path.abspath(tempfile.mkdtemp(dir="."))
+    os.makedirs(f"{root}/var/lib/raftkv-backups")
+    os.makedirs(f"{root}/etc/raftkv/encryption")
+    keys = f"{root}/etc/raftkv/encryption/encryption.keys"
+    run(BUILD / "raftkv", "encryption", "init", keys)
+    flags = [f"--encryption-key-file={keys}", "--bootstrap-wait=all"]
+    with Cluster(BUILD / "raftkvd", 1, flags) as lost:
+        lost.nodes[0].request("PUT", "/v1/kv/kept", "1")
+        run(BUILD / "raftkv", "snapshot", "save", f"{root}/var/lib/raftkv-backups/last.rkb",
+            "--addr", lost.nodes[0].client)
+
+    values: dict[str, Any] = {"encryptionSecret": "keys", "backup": {"claim": "backups"}}
+    objects = {item["kind"]: item for item in yaml.safe_load_all(render(restore="last.rkb", **values))}
+    check("StatefulSet" not in objects, "the members start beside the restore")
+    members = stateful_set(render(**values))
+    claim, [template] = objects["PersistentVolumeClaim"], members["volumeClaimTemplates"]
+    same((claim["metadata"]["name"], claim["spec"]), ("data-raftkv-0", template["spec"]))
+    [job] = objects["Job"]["spec"]["template"]["spec"]["containers"]
+    [member] = members["template"]["spec"]["containers"]
+    for flag in "--data-dir=", "--initial-cluster=":
+        same(*([word for word in words if word.startswith(flag)] for words in (job["command"], member["args"])))
+
+    cluster = Cluster(BUILD / "raftkvd", 3, flags)
+    cluster.nodes[0].data_dir = f"{root}/var/lib/raftkv/data"
+    line = "\n".join(job["command"][1:]).replace("=/", f"={root}/")
+    for number, node in enumerate(cluster.nodes):
+        line = line.replace(f"raftkv-{number}.raftkv-nodes:8300", node.peer)
+        line = line.replace(f"=raftkv-{number}", f"={node.name}").replace(f",raftkv-{number}", f",{node.name}")
+    run(BUILD / "raftkv", *line.split("\n"))
+    with cluster:  # Kubernetes starts all pods at once
+        same([node.request("GET", "/v1/kv/kept?raw").body for node in cluster.nodes], [b"1"] * 3)
+
+
 def test_bad_values_are_named() -> None:
     cases: dict[str, Any] = {"members": 2, "aclSecret": "acl", "tlsSecrets": "tls", "name": "a.b",
                              "settings": {"busy-poll": False}, "zoneSpread": "yes", "admissionPolicy": "on",
-                             "backup": {"keep": 0}}
+                             "backup": {"keep": 0}, "restore": "last.rkb"}
     for field, value in cases.items():
         error = render(status=1, **{field: value})
         check(field in error, error)

@@ -12,3 +12,32 @@
   {{- $user := .Values.userId | default (ternary "assigned" 8500 $isAssigned) -}}
   {{- if ne (toString $user) "assigned" }}{{ int64 $user }}{{ end -}}
 {{- end }}
+
+{{- /* The value of initial-cluster. */}}
+{{- define "raftkv.members" -}}
+  {{- $name := .Release.Name -}}
+  {{- range until (int .Values.members) -}}
+    {{- if . }},{{ end }}{{ printf "%s-%d=%s-%d.%s-nodes:8300" $name . $name . $name -}}
+  {{- end -}}
+{{- end }}
+
+{{- /* The fields that the pods of the backup and restore jobs share. */}}
+{{- define "raftkv.jobPod" -}}
+restartPolicy: Never
+enableServiceLinks: false
+automountServiceAccountToken: false
+securityContext:
+  runAsNonRoot: true
+  {{- with include "raftkv.user" . }}
+  runAsUser: {{ . }}
+  runAsGroup: {{ . }}
+  fsGroup: {{ . }}
+  {{- end }}
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
+{{- range $field, $value := pick .Values "imagePullSecrets" "nodeSelector" "tolerations" }}
+{{- if $value }}
+{{ $field }}: {{ toJson $value }}
+{{- end }}
+{{- end }}
+{{- end }}

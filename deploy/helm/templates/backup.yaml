@@ -33,23 +33,7 @@ spec:
           # With the members' label `app`, the pod would join their Services and their disruption budget.
           labels: {raftkv/backup-of: {{ quote $name }}}
         spec:
-          restartPolicy: Never
-          enableServiceLinks: false
-          automountServiceAccountToken: false
-          securityContext:
-            runAsNonRoot: true
-            {{- with include "raftkv.user" $ }}
-            runAsUser: {{ . }}
-            runAsGroup: {{ . }}
-            fsGroup: {{ . }}
-            {{- end }}
-            fsGroupChangePolicy: OnRootMismatch
-            seccompProfile: {type: RuntimeDefault}
-          {{- range $field, $value := pick .Values "imagePullSecrets" "nodeSelector" "tolerations" }}
-          {{- if $value }}
-          {{ $field }}: {{ toJson $value }}
-          {{- end }}
-          {{- end }}
+          {{- include "raftkv.jobPod" $ | nindent 10 }}
           containers:
             - name: backup
               image: {{ .Values.image }}

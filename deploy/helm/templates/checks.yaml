@@ -5,6 +5,9 @@
   {{- fail "aclSecret needs tlsSecret: without TLS, the peer port bypasses ACLs" }}
 {{- end }}
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name }}
+  {{- if $.Values.restore }}
+    {{- fail "restore is for a new release: to replace the data of a running cluster, use `raftkv snapshot restore`" }}
+  {{- end }}
   {{- /* The replica count does not show the membership, because it may have been scaled down for maintenance. */}}
   {{- range (first .spec.template.spec.containers).args }}
     {{- $count := len (splitList "," .) }}

@@ -1,8 +1,6 @@
+{{- /* Members that started before the restore has finished would found an empty cluster. */}}
+{{- if not .Values.restore }}
 {{- $name := .Release.Name -}}
-{{- $members := list }}
-{{- range until (int .Values.members) }}
-  {{- $members = append $members (printf "%s-%d=%s-%d.%s-nodes:8300" $name . $name . $name) }}
-{{- end }}
 {{- $secrets := dict }}
 {{- range $feature := list "tls" "acl" "encryption" }}
   {{- with get $.Values (print $feature "Secret") }}{{ $_ := set $secrets $feature . }}{{ end }}
@@ -90,7 +88,7 @@ spec:
             - --peer-listen=0.0.0.0:8300
             - --peer-advertise=$(POD_NAME).{{ $name }}-nodes:8300
             - --client-advertise=$(POD_NAME).{{ $name }}-nodes:8500
-            - --initial-cluster={{ join "," $members }}
+            - --initial-cluster={{ include "raftkv.members" $ }}
             {{- range $setting, $value := .Values.settings }}
             {{- /* Helm reads numbers as floats, and would print a million as 1e+06. */}}
             - {{ printf "--%s=%v" $setting (kindIs "string" $value | ternary $value (int64 $value)) | quote }}
@@ -150,3 +148,4 @@ spec:
         resources:
           requests:
             storage: {{ .Values.storageSize }}
+{{- end }}
