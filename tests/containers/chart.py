@@ -204,14 +204,15 @@ def test_restore_job_prepares_the_first_volume() -> None:
     [job] = objects["Job"]["spec"]["template"]["spec"]["containers"]
     [member] = members["template"]["spec"]["containers"]
     for flag in "--data-dir=", "--initial-cluster=":
-        same(*([word for word in words if word.startswith(flag)] for words in (job["command"], member["args"])))
+        same([word for word in job["command"] if word.startswith(flag)],
+             [word for word in member["args"] if word.startswith(flag)])
 
     cluster = Cluster(BUILD / "raftkvd", 3, flags)
     cluster.nodes[0].data_dir = f"{root}/var/lib/raftkv/data"
     line = "\n".join(job["command"][1:]).replace("=/", f"={root}/")
     for number, node in enumerate(cluster.nodes):
         line = line.replace(f"raftkv-{number}.raftkv-nodes:8300", node.peer)
-        line = line.replace(f"=raftkv-{number}", f"={node.name}").replace(f",raftkv-{number}", f",{node.name}")
+        line = re.sub(f"(?<=[=,])raftkv-{number}", node.name, line)
     run(BUILD / "raftkv", *line.split("\n"))
     with cluster:  # Kubernetes starts all pods at once
         same([node.request("GET", "/v1/kv/kept?raw").body for node in cluster.nodes], [b"1"] * 3)

@@ -24,6 +24,7 @@ struct init {
     const char *source; /* that folder, or the copy in --private */
     bool restores;
     struct first_data backup;
+    bool is_log_unused; /* known only if `restores` */
     bool keeps_data;
     struct path ca;
     struct invitation own; /* its token is the management token */
@@ -104,12 +105,13 @@ static bool is_unfinished(const struct site *site)
     return site_setting(site, "raftkv.conf", "acl-initial-token-file", value.text, PATH_MAX);
 }
 
-static bool has_data(const struct site *site)
+static bool has_data(const struct init *init)
 {
+    const struct site *site = &init->site;
     struct path value;
 
     return !site_setting(site, "raftkv.conf", "data-dir", value.text, PATH_MAX) ||
-           path_exists(path_join(value.text, "raft.db").text);
+           (path_exists(path_join(value.text, "raft.db").text) && !init->is_log_unused);
 }
 
 /* A member without data creates a cluster only with --restore, or if the operator has deleted `addresses`. */
@@ -117,7 +119,7 @@ static bool member_prepare(struct init *init)
 {
     const struct site *site = &init->site;
 
-    if (is_unfinished(site) || has_data(site)) {
+    if (is_unfinished(site) || has_data(init)) {
         return true;
     }
     if (init->restores) {
@@ -153,7 +155,12 @@ static bool restore_check(struct init *init, const char *backup)
         }
         return !is_resumed;
     }
-    if (member_files_exist(site) && has_data(site) && !is_resumed) {
+    if (!first_data_check(site, backup, init->source, &init->backup)) {
+        return false;
+    }
+    /* A node that starts without its data waits to join, and leaves an empty log. The keys to read it are loaded now. */
+    init->is_log_unused = member_files_exist(site) && single_node_is_unused(site);
+    if (member_files_exist(site) && has_data(init) && !is_resumed) {
         cli_note(site->cli,
                  "this member already has data, so nothing was restored. To keep the data, omit "
                  "--restore. To replace it in a working cluster, use `raftkv snapshot restore`. To "
@@ -161,7 +168,7 @@ static bool restore_check(struct init *init, const char *backup)
                  site->data.text);
         return false;
     }
-    return first_data_check(site, backup, init->source, &init->backup);
+    return true;
 }
 
 /* The copy does not get the original's addresses until the cluster exists. */
@@ -171,7 +178,7 @@ static bool folder_import(struct init *init)
            private_folder_read(init->site.cli, init->source, "management.token", &init->own,
                                INVITATION_TOKEN) &&
            member_files_check_cluster(&init->site, &init->own) &&
-           ((member_files_exist(&init->site) && has_data(&init->site)) || members_are_gone(init)) &&
+           ((member_files_exist(&init->site) && has_data(init)) || members_are_gone(init)) &&
            restore_mark(init) && private_folder_import(&init->site, init->source);
 }
 

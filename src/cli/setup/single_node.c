@@ -121,6 +121,11 @@ static const char *log_judge(const struct site *site)
     return reason;
 }
 
+bool single_node_is_unused(const struct site *site)
+{
+    return log_judge(site) == NULL;
+}
+
 static bool has_file(const struct site *site, const char *name)
 {
     return path_exists(path_join(site->data.text, name).text) || errno != ENOENT;

@@ -19,4 +19,7 @@ bool single_node_check_keepable(const struct site *site, const char *name);
 /* Adds the node's settings to the invitation's, and keeps a copy of raftkv.conf. */
 bool single_node_keep(const struct site *site, struct invitation *invitation);
 
+/* Whether the log is known to have nothing from a client, and no other member. Prints nothing. */
+bool single_node_is_unused(const struct site *site);
+
 #endif

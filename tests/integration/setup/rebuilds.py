@@ -143,7 +143,8 @@ def reboot():
 
 
 def fence():
-    return int(raftkv("lock", "job", "--", "printenv", "RAFTKV_FENCE", RAFTKV_CLIENT_ENV="m1/client.env").stdout)
+    done = raftkv("lock", "job", "--", "printenv", "RAFTKV_FENCE", RAFTKV_CLIENT_ENV="m1/client.env")
+    return int(done.stdout)
 
 
 def cluster_is_lost():
@@ -152,7 +153,8 @@ def cluster_is_lost():
     shutil.copytree("m1/private", "private")
     session = json.loads(call("PUT", "/v1/session/create", '{"Checks": []}')[1])["ID"]
     service = '{"Node": "rds", "Address": "10.1.2.3", "Service": {"Service": "db"}}'
-    for path, body in ("kv/shop/pool", "20"), (f"kv/leader?acquire={session}", ""), ("catalog/register", service):
+    writes = {"kv/shop/pool": "20", f"kv/leader?acquire={session}": "", "catalog/register": service}
+    for path, body in writes.items():
         same(call("PUT", f"/v1/{path}", body), (200, "true"), path)
     raftkv("snapshot", "save", "nightly.rkb", RAFTKV_CLIENT_ENV="m1/client.env")
     last = max(fence() for _ in range(3))
@@ -167,13 +169,14 @@ def rebuild_is_interrupted(variables, is_new_machine, last_fence):
     """Returns what the interruption prevented, or None if the command had ended before."""
     if not is_new_machine:
         shutil.copytree("lost", "m1")
+        if RANDOM.random() < 0.5:
+            reboot()
     command = *INIT, "--restore", "nightly.rkb", *["--private", "private"] * is_new_machine
     with Clients() as clients:
         first = raftkv(*command, statuses=(0, -signal.SIGKILL), **variables)
         if first.returncode != 0 and RANDOM.random() < 0.5:
             reboot()
-        # Only the sync of its last change can be missing when a command has removed its marker.
-        is_finished = Path("m1/data/raft.db").exists() and not Path("m1/restore-unfinished").exists()
+        is_finished = Path("m1/data/rebuilt-from").exists() and not Path("m1/restore-unfinished").exists()
         again = raftkv(*command, statuses=(1,) if is_finished else (0,))
         check(not is_finished or "already has data" in again.stderr, again.stderr)
         count = len(clients.acknowledged)
@@ -281,7 +284,8 @@ def test_data_is_never_overwritten():
             put(node, "kv/kept", "newer")
             check("in use" in recover("one.rkb", node, statuses=(1,)).stderr, "a running node")
         for flags in (), ("--encryption-key-file", "unused.keys"):
-            check("already has data" in recover("two.rkb", node, None, *flags, statuses=(1,)).stderr, node.name)
+            said = recover("two.rkb", node, None, *flags, statuses=(1,)).stderr
+            check("already has data" in said, said)
     same(json.loads(recover("one.rkb", rebuilt, None, "--json").stdout)["changed"], False)
     # The record of another cluster's rebuild proves nothing about this directory.
     shutil.copy(f"{rebuilt.data_dir}/rebuilt-from", founded.data_dir)
@@ -297,10 +301,10 @@ def test_bad_input_leaves_no_directory():
     backup_make("whole.rkb", "1")
     Path("short.rkb").write_bytes(Path("whole.rkb").read_bytes()[:-20])
     node = Node("raftkvd", ".", 6)
-    for path, members, status, cause in [("short.rkb", None, 1, "short.rkb: "), ("none.rkb", None, 1, "No such"),
-                                         ("-", None, 1, "regular file"), ("whole.rkb", "n6", 2, "n1=host"),
-                                         ("whole.rkb", "n1=a:1,n2=b:1", 2, "--node"),
-                                         ("whole.rkb", "n6=a:1,n7=a:1", 2, "same address")]:
+    cases = [("short.rkb", None, 1, "short.rkb: "), ("none.rkb", None, 1, "No such"),
+             ("-", None, 1, "regular file"), ("whole.rkb", "n6", 2, "n1=host"),
+             ("whole.rkb", "n1=a:1,n2=b:1", 2, "--node"), ("whole.rkb", "n6=a:1,n7=a:1", 2, "same address")]
+    for path, members, status, cause in cases:
         said = recover(path, node, members, statuses=(status,)).stderr
         check(cause in said and not os.path.exists(node.data_dir), said)
 
