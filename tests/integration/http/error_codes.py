@@ -161,7 +161,7 @@ def test_followers_relay_the_codes_of_the_leader():
                    {"name": "n5", "peer_address": cluster.make_node(5).peer})
         first.request("PUT", "/v1/kv/large", "x" * 100_000)
         everywhere(500, "state-full", "PUT", "/v1/kv/larger", "x" * 100_000)
-        everywhere(500, "state-full", "PUT", "/v1/txn", [{"KV": {"Verb": "set", "Key": "b", "Value": "eA=="}}])
+        everywhere(500, "state-full", "PUT", "/v1/txn", [{"KV": {"Verb": "set", "Key": "b"}}])
         everywhere(500, "server-error", "PUT", "/v1/kv/a?dc=elsewhere")
 
 
