@@ -218,7 +218,7 @@ uint64_t sm_heartbeat_offer(const struct sm_root *root, const struct sm_command_
         return 0;
     }
     struct sm_app_target target =
-        sm_app_target_of_report(root, &match->app, report, match->assignment.number);
+        sm_app_target_of_report(root, &match->app, report, &match->assignment);
     /* An instance that has failed with a candidate waits for the leader, unless it has nothing else to run. */
     if (target.number != match->app.stable_number &&
         (sm_app_version_has_id(root, report->app, target.number, &report->rejected) ||

@@ -121,11 +121,34 @@ static bool must_wait(const struct sm_root *root, const struct sm_app_report *re
            root->feature_level >= SM_GUARANTEES_LEVEL;
 }
 
+/* Whether the instance runs the stable version, as after a restart, but is still assigned a candidate that was replaced or
+ * withdrawn. Its place may go to another instance, so it must not return to that candidate. One that is still on its way
+ * there with a slot has kept its place, and frees the slot by arriving. */
+static bool has_left_former_candidate(const struct sm_root *root, const struct sm_app *app,
+                                      const struct sm_app_report *report,
+                                      const struct sm_app_assignment *assignment)
+{
+    struct sm_app_version version;
+
+    if (assignment->number == 0 || assignment->number == app->stable_number ||
+        (assignment->slot != 0 && assignment->progress == SM_APP_SWITCHING) ||
+        !sm_app_version_has_id(root, report->app, app->stable_number, &report->applied)) {
+        return false;
+    }
+    const struct sm_rollout rollout = sm_rollout_get(root, report->app);
+    return !sm_rollout_has_chosen(&rollout, assignment) &&
+           sm_app_version_get(root, report->app, assignment->number, &version) &&
+           version.standing == SM_APP_UNPROMOTED;
+}
+
 struct sm_app_target sm_app_target_of_report(const struct sm_root *root, const struct sm_app *app,
                                              const struct sm_app_report *report,
-                                             uint64_t assigned_number)
+                                             const struct sm_app_assignment *assignment)
 {
-    if (!sm_app_has_policy(&app->definition)) {
+    const uint64_t assigned_number = assignment->number;
+
+    if (!sm_app_has_policy(&app->definition) ||
+        has_left_former_candidate(root, app, report, assignment)) {
         return (struct sm_app_target){.number = app->stable_number};
     }
     const uint64_t number = target_of(root, app, report, assigned_number);
@@ -143,7 +166,8 @@ struct sm_app_target sm_app_target(const struct sm_root *root, const struct sm_a
         !rk_bytes_equal(report.app, app->definition.name)) {
         return (struct sm_app_target){.number = app->stable_number, .must_wait = has_policy};
     }
-    return sm_app_target_of_report(root, app, &report, sm_app_assignment_get(root, &report).number);
+    const struct sm_app_assignment assignment = sm_app_assignment_get(root, &report);
+    return sm_app_target_of_report(root, app, &report, &assignment);
 }
 
 /* -- checks -- */

@@ -170,10 +170,11 @@ struct sm_app_target {
 /* The names need not be valid. */
 struct sm_app_target sm_app_target(const struct sm_root *root, const struct sm_app *app,
                                    struct rk_bytes node, struct rk_bytes service_id);
-/* The same, for a caller that has the instance's report for this app and the number of its assignment. */
+struct sm_app_assignment;
+/* The same, for a caller that has the instance's report for this app and its assignment. */
 struct sm_app_target sm_app_target_of_report(const struct sm_root *root, const struct sm_app *app,
                                              const struct sm_app_report *report,
-                                             uint64_t assigned_number);
+                                             const struct sm_app_assignment *assignment);
 
 /* Finds the next app with a policy that has an active rollout, a rollback on trial, a vacancy, or an instance that is not on
  * the stable version. An empty `after` finds the first. */

@@ -538,10 +538,29 @@ START_TEST(holder_that_is_long_gone_does_not_block_a_step_back)
 }
 END_TEST
 
+/* The canary restarts with the stable version before the leader has reacted to the end of its candidate. */
+START_TEST(restarted_canary_does_not_return_to_a_former_candidate)
+{
+    rollout_start("1", 3);
+    adopt_range(0, 0);
+    if (_i == 0) {
+        push(V3);
+    } else {
+        ck_assert(control(SM_APP_ABORT, 0));
+    }
+    ck_assert_uint_eq(target_of(0), 2);
+    send_report(0, 1, 0, SM_APP_REASON_NONE);
+    ck_assert_uint_eq(target_of(0), 1);
+    tick();
+    EXPECT(_i == 0 ? "running 1 311" : "aborted/requested 1 111");
+}
+END_TEST
+
 TEST_SUITE(rollout_slots)
 {
     tcase_add_checked_fixture(tcase, rollout_open, rollout_close);
     tcase_add_test(tcase, next_change_reuses_a_canary_that_is_still_recovering);
+    tcase_add_loop_test(tcase, restarted_canary_does_not_return_to_a_former_candidate, 0, 2);
     tcase_add_test(tcase, fix_reaches_the_overdue_holder_of_the_only_slot);
     tcase_add_loop_test(tcase, only_a_scale_in_frees_a_slot_by_time, 0, 4);
     tcase_add_loop_test(tcase, healthy_replacement_frees_a_slot, 0, 2);
