@@ -4,6 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "base/text/parse.h"
 #include "sim/rollouts/world.h"
 
@@ -13,12 +14,16 @@ struct options {
     uint64_t seed;
     uint64_t runs_count;
     bool must_cover; /* every situation must occur */
+    bool adds_rare_seeds;
     bool is_traced;
     bool shrinks;
 };
 
 static const char *const guarantee_texts[GUARANTEES] = {"availability", "exposure", "holding back",
                                                         "evidence", "progress"};
+
+/* Situations that few seeds produce. docs/internals/simulators.md describes them. */
+static const uint64_t rare_seeds[] = {363114682, 748527703, 1794440741};
 
 static char abort_text[64];
 
@@ -32,7 +37,8 @@ static bool options_parse(char **words, struct options *ret)
 {
     bool has_seed = false;
 
-    *ret = (struct options){.seed = 1, .must_cover = *words == NULL};
+    *ret = (struct options){
+        .seed = 1, .must_cover = *words == NULL, .adds_rare_seeds = *words == NULL};
     for (; *words != NULL; words++) {
         const bool is_seed = strcmp(*words, "--seed") == 0;
         if (is_seed || strcmp(*words, "--runs") == 0) {
@@ -103,7 +109,11 @@ int main(int argc, char **argv)
     }
     (void)setvbuf(stdout, NULL, _IOLBF, 0);
     (void)sigaction(SIGABRT, &(struct sigaction){.sa_handler = abort_report}, NULL);
-    for (uint64_t seed = options.seed; seed - options.seed < options.runs_count; seed++) {
+    const uint64_t rare_count = options.adds_rare_seeds ? RK_COUNT_OF(rare_seeds) : 0;
+    options.runs_count += rare_count;
+    for (uint64_t number = 0; number < options.runs_count; number++) {
+        const uint64_t seed =
+            number < rare_count ? rare_seeds[number] : options.seed + (number - rare_count);
         (void)snprintf(abort_text, sizeof(abort_text), "seed %" PRIu64 " aborted\n", seed);
         tape_record(&tape, seed);
         run(&tape, options.is_traced);

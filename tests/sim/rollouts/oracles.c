@@ -14,6 +14,9 @@
  *   Exposure is checked for the changes that follow once each instance runs the stable version or has switched.
  * - Cures. An instance that does not serve is not exposed by trying a candidate that has served, if no pause is ahead, and
  *   most of the instances without that candidate are down or gone.
+ * - Rejections. A canary that was already down, and has rejected the stable version for ReadyTimeout, is no longer counted.
+ * - Surplus. A canary with an earlier candidate serves on while no slot is free. Until then, the first step has the largest
+ *   size that it had since that canary loaded its version.
  * - Reloads. A program that silently refuses a reload counts as having switched, because nothing shows the refusal.
  *   Its failing requests can thus become its baseline (traffic.c).
  * - Order. A write that has not been merged at the time of an abort or a rollback counts as a later change.
@@ -36,11 +39,14 @@ struct instance_facts {
     uint64_t absent_ms;     /* when its `app run` was last not running */
     uint64_t served_ms;
     uint64_t alive_ms;
-    bool has_legacy;   /* it loaded its version before a restore, or without the guarantees */
-    bool is_forgotten; /* a restore has removed it since its switch */
-    uint64_t down_ms;  /* when it was last down, other than for a switch */
-    bool has_trouble;  /* since it last served */
-    bool tries_cure;   /* until it serves the stable version again */
+    bool has_legacy;      /* it loaded its version before a restore, or without the guarantees */
+    bool is_forgotten;    /* a restore has removed it since its switch */
+    uint64_t down_ms;     /* when it was last down, other than for a switch */
+    bool has_trouble;     /* since it last served */
+    bool tries_cure;      /* until it serves the stable version again */
+    bool was_down;        /* when it loaded its version */
+    uint64_t stuck_ms;    /* when it first rejected the stable version since then */
+    uint32_t fleet_count; /* the largest fleet since then */
     uint32_t serving_version;
     uint64_t serving_since_ms;
 };
@@ -73,6 +79,7 @@ static struct {
     uint64_t exempt_ms;   /* when the app last had no policy, or the cluster no guarantees */
     uint64_t idle_ms;     /* when the app last had no rollout */
     uint64_t curable_ms;  /* when a cure was last permitted */
+    uint64_t slotless_ms; /* when no slot was last free */
 } facts;
 
 void oracles_open(void)
@@ -171,25 +178,36 @@ static void absence_follow(const struct instance *instance)
     }
 }
 
+struct pace {
+    uint32_t fleet_count;
+    uint32_t unavailable_count;
+    uint32_t limit;
+};
+
+static struct pace pace_count(void)
+{
+    struct pace pace = {.fleet_count = 0};
+
+    for (uint32_t i = 0; i < world.instances_count; i++) {
+        const struct instance_facts *it = &facts.instances[i];
+        pace.unavailable_count += is_unavailable(&world.instances[i]);
+        pace.fleet_count += it->switched_ms != 0 || is_recent(it->served_ms);
+    }
+    pace.limit = amount_of(world.knobs.policy.max_unavailable, pace.fleet_count, false);
+    return pace;
+}
+
 void oracles_on_switch(const struct instance *instance, uint32_t version)
 {
-    uint32_t unavailable_count = 0;
-    uint32_t fleet_count = 0;
-
     if (!is_guaranteed() || version == facts.unpaced_version) {
         return;
     }
-    for (uint32_t i = 0; i < world.instances_count; i++) {
-        const struct instance_facts *it = &facts.instances[i];
-        unavailable_count += is_unavailable(&world.instances[i]);
-        fleet_count += it->switched_ms != 0 || is_recent(it->served_ms);
-    }
-    const uint32_t limit = amount_of(world.knobs.policy.max_unavailable, fleet_count, false);
-    if (unavailable_count >= limit) {
+    const struct pace pace = pace_count();
+    if (pace.unavailable_count >= pace.limit) {
         violation(AVAILABILITY, "%s switches to v%u while %u of %u instances have not recovered",
-                  instance->name, version, unavailable_count, fleet_count);
+                  instance->name, version, pace.unavailable_count, pace.fleet_count);
     }
-    world.counts[COUNT_LAST_SLOT] += unavailable_count + 1 == limit;
+    world.counts[COUNT_LAST_SLOT] += pace.unavailable_count + 1 == pace.limit;
     facts.instances[instance->index].switched_ms = world.now_ms;
     facts.instances[instance->index].is_forgotten = false;
 }
@@ -229,6 +247,14 @@ static void exposure_follow(void)
     for (uint32_t i = 0; i < SETTINGS; i++) {
         struct value_facts *it = &facts.values[world.versions[world.status.candidate].values[i]];
         it->fleet_count = fleet_count > it->fleet_count ? fleet_count : it->fleet_count;
+    }
+    for (uint32_t i = 0; i < world.instances_count; i++) {
+        struct instance_facts *it = &facts.instances[i];
+        it->fleet_count = fleet_count > it->fleet_count ? fleet_count : it->fleet_count;
+        if (it->stuck_ms == 0 &&
+            world.instances[i].wrapper.report.rejected == world.status.stable) {
+            it->stuck_ms = world.now_ms;
+        }
     }
     version_prove(world.status.stable);
     if (is_exempt) {
@@ -272,24 +298,59 @@ void oracles_on_accept(const struct instance *instance, uint32_t version)
     cure_follow(instance, version);
 }
 
+/* The cluster's timer starts when it assigns the stable version, which the instance reads up to a tick later. */
+static bool cannot_return(const struct instance *instance)
+{
+    const struct instance_facts *it = &facts.instances[instance->index];
+
+    return it->was_down && instance->wrapper.report.rejected == world.status.stable &&
+           it->stuck_ms != 0 && has_timed_out(it->stuck_ms - TICK_MS);
+}
+
+static bool awaits_slot(const struct instance *instance)
+{
+    return instance_serves(instance) && instance->loaded != world.status.candidate &&
+           is_recent(facts.slotless_ms);
+}
+
+static void exposure_check(uint32_t value)
+{
+    uint32_t fleet_count = facts.values[value].fleet_count;
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < world.instances_count; i++) {
+        const struct instance *instance = &world.instances[i];
+        const struct instance_facts *it = &facts.instances[i];
+        if (instance->phase < PHASE_STARTING || it->tries_cure || cannot_return(instance) ||
+            !document_has(&world.versions[instance->loaded], value) ||
+            !document_has(&world.versions[instance->wrapper.report.applied], value)) {
+            continue;
+        }
+        count++;
+        if (awaits_slot(instance) && it->fleet_count > fleet_count) {
+            fleet_count = it->fleet_count;
+        }
+    }
+    if (count > amount_of(world.knobs.policy.steps.items[first_step()], fleet_count, true)) {
+        violation(EXPOSURE, "%u instances run the value %u, which has not passed a first step",
+                  count, value);
+    }
+}
+
 void oracles_on_load(const struct instance *instance)
 {
+    struct instance_facts *it = &facts.instances[instance->index];
+
     exposure_follow();
-    facts.instances[instance->index].has_legacy = !is_guaranteed();
+    it->has_legacy = !is_guaranteed();
+    it->was_down = is_recent(it->down_ms);
+    it->stuck_ms = 0;
+    it->fleet_count = 0;
     cure_follow(instance, instance->loaded);
     for (uint32_t setting = 0; setting < SETTINGS; setting++) {
         const uint32_t value = world.versions[instance->loaded].values[setting];
-        uint32_t count = 0;
-        for (uint32_t i = 0; i < world.instances_count && !facts.values[value].is_proven; i++) {
-            const struct instance *other = &world.instances[i];
-            count += other->phase >= PHASE_STARTING && !facts.instances[i].tries_cure &&
-                     document_has(&world.versions[other->loaded], value) &&
-                     document_has(&world.versions[other->wrapper.report.applied], value);
-        }
-        if (count > amount_of(world.knobs.policy.steps.items[first_step()],
-                              facts.values[value].fleet_count, true)) {
-            violation(EXPOSURE, "%u instances run the value %u, which has not passed a first step",
-                      count, value);
+        if (!facts.values[value].is_proven) {
+            exposure_check(value);
         }
     }
 }
@@ -574,6 +635,10 @@ void oracles_tick(void)
     }
     for (uint32_t i = 0; i < world.instances_count; i++) {
         absence_follow(&world.instances[i]);
+    }
+    const struct pace pace = pace_count();
+    if (pace.unavailable_count >= pace.limit || world.status.is_stalled) {
+        facts.slotless_ms = world.now_ms;
     }
     exposure_follow();
     outage_follow();
