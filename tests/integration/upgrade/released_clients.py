@@ -1,8 +1,7 @@
 """released_clients.py RAFTKVD RAFTKV [SOURCE] -- runs everyday commands against a server of another version.
 
 The store has nested keys, and the commands get names that are keys, folders, both or neither. SOURCE has the
-libraries of a release, and the programs that its own tests used to drive them. The variable CLI_LEVEL is the
-highest feature level of an older RAFTKV.
+libraries of a release, and the programs that its own tests used to drive them.
 """
 import contextlib
 import itertools
@@ -156,15 +155,10 @@ def test_cluster_is_inspected(node):
     check(node.peer in raftkv("member", "list"), "the member is not listed")
 
 
-def test_backup_is_saved_if_the_cli_knows_its_level(node):
-    """The CLI verifies a backup, so docs/operations/upgrading.md says to upgrade it on backup hosts."""
-    level = node.json("/v1/status/node", token=TOKEN)["feature_level"]
-    if level <= int(os.environ.get("CLI_LEVEL", level)):
-        raftkv("snapshot", "save", "backup")
-        raftkv("snapshot", "verify", "backup")
-    else:
-        raftkv("snapshot", "save", "backup", status=1)
-        check(not os.path.exists("backup"), "an unverified backup was kept")
+def test_backup_is_saved(node):
+    """An older CLI verifies a backup of a higher feature level if it knows all of its records."""
+    raftkv("snapshot", "save", "backup")
+    raftkv("snapshot", "verify", "backup")
 
 
 def rollouts_reach(node, name, command, **environment):

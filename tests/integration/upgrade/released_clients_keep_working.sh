@@ -9,7 +9,7 @@ mapfile -t versions < <(grep -om 2 '^[0-9][^ ]*' "$TESTS_DIR/releases.txt")
 for OLD_VERSION in "${versions[@]}"; do
     # shellcheck source-path=SCRIPTDIR source=release.sh
     . "$HERE/release.sh"
-    CLI_LEVEL=$OLD_LEVEL python3 "$HERE/released_clients.py" "$RAFTKVD" "$OLD_RELEASE/raftkv" "$OLD_RELEASE/source" ||
+    python3 "$HERE/released_clients.py" "$RAFTKVD" "$OLD_RELEASE/raftkv" "$OLD_RELEASE/source" ||
         fail "the clients of $OLD_VERSION with today's server"
     python3 "$HERE/released_clients.py" "$OLD_RAFTKVD" "$RK_BUILD/raftkv" ||
         fail "today's CLI with the server of $OLD_VERSION"
