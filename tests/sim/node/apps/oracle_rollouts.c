@@ -42,8 +42,12 @@ static void review_target(const struct app *app, const struct instance *instance
     }
     const struct member_model *member = &state->fleet->members[instance->number];
     if (member->trial.version != NULL) {
-        rollout_require(version == member->trial.version, app,
-                        "an instance does not get the version that is assigned to it");
+        /* One that runs the stable version is not sent back to a former candidate. */
+        const bool may_stay = member->applied == state->stable &&
+                              member->trial.version != state->fleet->candidate &&
+                              !was_stable(app, member->trial.version, index);
+        rollout_require(version == member->trial.version || (may_stay && version == state->stable),
+                        app, "an instance does not get the version that is assigned to it");
     } else if (member->has_run_stable && member->is_healthy && member->rejected != state->stable) {
         rollout_require(version == member->applied, app,
                         "a healthy instance gets another version before its turn");
