@@ -541,8 +541,13 @@ END_TEST
 /* The canary restarts with the stable version before the leader has reacted to the end of its candidate. */
 START_TEST(restarted_canary_does_not_return_to_a_former_candidate)
 {
-    rollout_start("1", 3);
-    adopt_range(0, 0);
+    fleet_start("1", 3);
+    for (uint32_t i = 0; i < fleet.count; i++) {
+        update(i, REGISTRY_CRITICAL); /* so the canary has no slot */
+    }
+    push(V2);
+    tick();
+    send_report(0, 2, 0, SM_APP_REASON_NONE);
     if (_i == 0) {
         push(V3);
     } else {
