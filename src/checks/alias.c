@@ -1,9 +1,9 @@
 #include "checks/alias.h"
 
 #include "base/utf8.h"
-#include "checks/host.h"
 #include "checks/rules.h"
 #include "registry/maintenance.h"
+#include "registry/output.h"
 #include "registry/sidecar.h"
 
 struct aliased {
@@ -83,7 +83,8 @@ static void all_add(struct aliased *aliased)
     }
     if (aliased->checks_count == 0 && sm_node_get(aliased->root, aliased->node, &member)) {
         check_add(aliased, member.status == SM_CHECK_PASSING ? REGISTRY_PASSING : REGISTRY_CRITICAL,
-                  REGISTRY_BYTES("Serf Health Status"), REGISTRY_BYTES(HOST_SILENT_TEXT), false);
+                  REGISTRY_BYTES("Serf Health Status"), REGISTRY_BYTES(REGISTRY_HOST_SILENT_TEXT),
+                  false);
     }
     checks_add(aliased, REGISTRY_BYTES(""));
 }

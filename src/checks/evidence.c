@@ -52,8 +52,7 @@ bool evidence_shows_alive(const struct runner *runner, const struct registry_ite
     struct registry_walk walk;
     struct registry_item other;
 
-    if (!rk_bytes_has_prefix(registry_text(&check->record, REGISTRY_CHECK_OUTPUT),
-                             REGISTRY_BYTES(HOST_ALIVE_TEXT))) {
+    if (registry_output_kind(registry_check_output(&check->record)) != REGISTRY_OUTPUT_HOST_ALIVE) {
         return false;
     }
     registry_walk_all(&walk, root, REGISTRY_CHECK, check->node);

@@ -1,16 +1,9 @@
 #include "checks/host.h"
 
 #include "base/equal.h"
-#include "base/text/parse.h"
 #include "registry/probed.h"
 
-#define PORT_TEXT     REGISTRY_HOST_PORT_TEXT
-#define LISTENED_TEXT ": has listened" /* with it, an output must still fit OUTPUT_SIZE */
-
-enum {
-    OUTPUT_SIZE = 80,
-    PORTS_MAX = 64 /* ports of a host's further instances are not probed */
-};
+enum { PORTS_MAX = 64 }; /* ports of a host's further instances are not probed */
 
 struct ports {
     uint32_t count;
@@ -53,23 +46,15 @@ static void ports_read(const struct registry_root *root, const struct registry_i
     }
 }
 
-static uint16_t port_of_output(struct rk_bytes output)
+static struct registry_output output_of(const struct registry_item *check)
 {
-    char text[OUTPUT_SIZE] = "";
-    uint64_t port = 0;
-
-    if (output.size < sizeof(text)) {
-        rk_bytes_copy(text, output);
-    }
-    const char *words = strstr(text, PORT_TEXT);
-    const bool is_named = words != NULL && rk_parse_u64(words + strlen(PORT_TEXT), &port) == RK_OK;
-    return is_named && port <= UINT16_MAX ? (uint16_t)port : 0;
+    return registry_output_read(registry_check_output(&check->record));
 }
 
 /* A critical host keeps its known port after deregistration, as it may have no other port to recover with. */
 static uint16_t known_among(const struct ports *ports, const struct registry_item *check)
 {
-    const uint16_t port = port_of_output(registry_text(&check->record, REGISTRY_CHECK_OUTPUT));
+    const uint16_t port = output_of(check).port;
     bool is_kept = registry_check_status(check) == REGISTRY_CRITICAL;
 
     for (uint32_t i = 0; i < ports->count; i++) {
@@ -86,14 +71,6 @@ uint16_t host_known_port(const struct registry_root *root, const struct registry
     return known_among(&ports, check);
 }
 
-static bool has_listened(const struct registry_item *check)
-{
-    const struct rk_bytes output = registry_text(&check->record, REGISTRY_CHECK_OUTPUT);
-
-    return output.size > 0 &&
-           memmem(output.data, output.size, LISTENED_TEXT, strlen(LISTENED_TEXT)) != NULL;
-}
-
 uint16_t host_result_write(const struct registry_root *root, const struct registry_item *check,
                            enum probe_connection connection, struct host_probes *probes,
                            struct rk_buf *output)
@@ -104,7 +81,7 @@ uint16_t host_result_write(const struct registry_root *root, const struct regist
     ports_read(root, check, &ports);
     uint16_t port = known_among(&ports, check);
     /* A program that has accepted connections and then exits must still leave with its machine. */
-    bool listens = port != 0 && has_listened(check);
+    bool listens = port != 0 && output_of(check).has_listened;
     if (connection == PROBE_ANSWERED || (is_alive && ports.has_own_instance)) {
         port = probes->port;
         listens = !ports.has_own_instance;
@@ -113,11 +90,7 @@ uint16_t host_result_write(const struct registry_root *root, const struct regist
         probes->refusals += probes->misses + 1;
     }
     probes->misses = is_alive ? 0 : probes->misses + 1;
-    rk_buf_append_text(output, is_alive ? HOST_ALIVE_TEXT : HOST_SILENT_TEXT);
-    if (port != 0) {
-        rk_buf_append_text(output, listens ? LISTENED_TEXT PORT_TEXT : PORT_TEXT);
-        rk_buf_append_u64(output, port);
-    }
+    registry_output_write_host(output, is_alive, port, listens);
     return port;
 }
 

@@ -15,9 +15,7 @@
 #include "checks/probe.h"
 #include "registry/read.h"
 
-#define HOST_ALIVE_TEXT  "Agent alive and reachable"
-#define HOST_SILENT_TEXT "Agent not live or unreachable"
-#define HOST_CHECK_META  "raftkv-host-check" /* "off": the instance's port is not probed */
+#define HOST_CHECK_META "raftkv-host-check" /* "off": the instance's port is not probed */
 
 /* What one member remembers of its probes of a host. Starts zeroed. */
 struct host_probes {

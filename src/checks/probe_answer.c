@@ -122,7 +122,7 @@ static enum registry_status grpc_evaluate(const struct probe_answer *answer, str
         return critical(output, "the answer is not a HealthCheckResponse", "");
     }
     if (serving != PROBE_GRPC_SERVING) {
-        return critical(output, "serving status: ", probe_grpc_serving_name(serving));
+        return critical(output, REGISTRY_SERVING_TEXT, probe_grpc_serving_name(serving));
     }
     probe_output_append(output, "success");
     return REGISTRY_PASSING;

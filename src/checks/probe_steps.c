@@ -54,7 +54,7 @@ static void report(struct probe *probe, enum probe_connection connection, const 
     probe->connection = connection;
     rk_buf_reset(&probe->output);
     probe_output_append(&probe->output, probe->plan.title);
-    probe_output_append(&probe->output, ": ");
+    probe_output_append(&probe->output, REGISTRY_RESULT_TEXT);
     probe_output_append(&probe->output, text);
 }
 

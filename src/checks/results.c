@@ -26,10 +26,10 @@ static bool is_cause_changed(const struct job *job, const struct registry_item *
 {
     const struct rk_bytes output = rk_buf_bytes(&job->output);
 
-    return rk_bytes_has_prefix(output, REGISTRY_BYTES(REGISTRY_NOT_RUN_TEXT)) !=
+    return (registry_output_kind(output) == REGISTRY_OUTPUT_NOT_RUN) !=
                registry_check_is_declined(&check->record) ||
            (job->status == REGISTRY_CRITICAL &&
-            registry_cause_of_output(output) != registry_check_cause(check));
+            registry_output_read(output).cause != registry_check_cause(check));
 }
 
 static void reach_set(const struct runner *runner, struct job *job, bool is_unreached)
@@ -115,7 +115,7 @@ static void not_run_take(struct runner *runner, struct job *job, const struct re
     const struct rk_bytes kept =
         is_of_catalog ? registry_text(&check->record, REGISTRY_CHECK_OUTPUT) : REGISTRY_BYTES("");
 
-    if (!rk_bytes_has_prefix(kept, REGISTRY_BYTES(REGISTRY_NOT_RUN_TEXT))) {
+    if (registry_output_kind(kept) != REGISTRY_OUTPUT_NOT_RUN) {
         output_append(&job->output, REGISTRY_BYTES(REGISTRY_NOT_RUN_TEXT));
         output_append(&job->output, reason);
         output_append(&job->output, kept.size > 0 ? REGISTRY_BYTES("\n") : kept);

@@ -35,8 +35,7 @@ bool registry_check_is_declined(const struct registry_record *check)
     }
     if (registry_check_connects(check) || has(check, REGISTRY_CHECK_ALIAS_NODE) ||
         has(check, REGISTRY_CHECK_ALIAS_SERVICE)) {
-        return rk_bytes_has_prefix(registry_text(check, REGISTRY_CHECK_OUTPUT),
-                                   REGISTRY_BYTES(REGISTRY_NOT_RUN_TEXT));
+        return registry_output_kind(registry_check_output(check)) == REGISTRY_OUTPUT_NOT_RUN;
     }
     return has(check, REGISTRY_CHECK_UDP) || has(check, REGISTRY_CHECK_H2PING) ||
            has(check, REGISTRY_CHECK_OS_SERVICE);
@@ -45,8 +44,7 @@ bool registry_check_is_declined(const struct registry_record *check)
 bool registry_check_has_unexpired_ttl(const struct registry_record *check)
 {
     return registry_number(check, REGISTRY_CHECK_TTL) != 0 &&
-           !rk_bytes_has_prefix(registry_text(check, REGISTRY_CHECK_OUTPUT),
-                                REGISTRY_BYTES(REGISTRY_TTL_EXPIRED_TEXT));
+           registry_output_kind(registry_check_output(check)) != REGISTRY_OUTPUT_TTL_EXPIRED;
 }
 
 bool registry_check_is_maintenance(const struct registry_item *check)

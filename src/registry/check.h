@@ -4,22 +4,13 @@
 #ifndef RK_REGISTRY_CHECK_H
 #define RK_REGISTRY_CHECK_H
 
+#include "registry/output.h"
 #include "registry/read.h"
 
 /* Consul's well-known check IDs. An instance's maintenance check appends ":" and the instance ID. */
 #define REGISTRY_HOST_CHECK          "serfHealth"
 #define REGISTRY_NODE_MAINTENANCE    "_node_maintenance"
 #define REGISTRY_SERVICE_MAINTENANCE "_service_maintenance"
-
-/* Substrings of check outputs, which outage.h uses to classify failures. */
-#define REGISTRY_TTL_EXPIRED_TEXT  "TTL expired"
-#define REGISTRY_NOT_ACCEPTED_TEXT "timeout: the connection was not accepted"
-#define REGISTRY_UNRESOLVED_TEXT   "cannot resolve "
-#define REGISTRY_RESPONSE_TEXT     " Output: "
-#define REGISTRY_HOST_PORT_TEXT    ": last answer on port "
-
-/* Begins the output of a check that its member declined to run. */
-#define REGISTRY_NOT_RUN_TEXT "This check is not run: "
 
 /* A TTL update shows for one TTL that its host is alive, but no longer than this, so that a daily job cannot hide a dead
  * host for a day. */
@@ -34,6 +25,11 @@ enum { REGISTRY_HOST_EVIDENCE_MS_MAX = 60 * 1000 };
     ((struct rk_bytes){.data = (const uint8_t *)(text), .size = sizeof(text) - 1})
 
 enum registry_status registry_check_status(const struct registry_item *check);
+
+static inline struct rk_bytes registry_check_output(const struct registry_record *check)
+{
+    return registry_text(check, REGISTRY_CHECK_OUTPUT);
+}
 
 /* Returns true for HTTP, TCP and gRPC checks, for which a member connects to the target. */
 bool registry_check_connects(const struct registry_record *check);

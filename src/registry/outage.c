@@ -1,8 +1,5 @@
 #include "registry/outage.h"
 
-#include <string.h>
-
-#include "base/array.h"
 #include "base/min.h"
 
 enum health {
@@ -17,28 +14,6 @@ struct verdict {
     raft_index silent_index; /* log index at which the instance became silent */
 };
 
-static bool output_has(const struct registry_item *check, const char *text)
-{
-    const struct rk_bytes output = registry_text(&check->record, REGISTRY_CHECK_OUTPUT);
-
-    return output.size > 0 && memmem(output.data, output.size, text, strlen(text)) != NULL;
-}
-
-/* The output is the only record of why a probe failed. An HTTP response may quote any of these texts. */
-static bool probe_was_silent(const struct registry_item *check)
-{
-    static const char *const texts[] = {
-        REGISTRY_NOT_ACCEPTED_TEXT, REGISTRY_UNRESOLVED_TEXT, "no route to host",
-        "network is unreachable",   "connection timed out",   "host is down",
-    };
-    bool has_text = false;
-
-    for (size_t i = 0; i < RK_COUNT_OF(texts); i++) {
-        has_text = has_text || output_has(check, texts[i]);
-    }
-    return has_text && !output_has(check, REGISTRY_RESPONSE_TEXT);
-}
-
 static struct verdict host_verdict(const struct registry_root *root, struct rk_bytes node)
 {
     struct registry_item check;
@@ -50,8 +25,9 @@ static struct verdict host_verdict(const struct registry_root *root, struct rk_b
         return (struct verdict){.health = HEALTH_SILENT, .silent_index = check.modify_index};
     }
     /* serfHealth also passes for a host that has never answered, so look for an answer in the output. */
-    return (struct verdict){.health = output_has(&check, REGISTRY_HOST_PORT_TEXT) ? HEALTH_PASSING
-                                                                                  : HEALTH_UNKNOWN};
+    const bool has_answered =
+        registry_output_read(registry_check_output(&check.record)).has_answered;
+    return (struct verdict){.health = has_answered ? HEALTH_PASSING : HEALTH_UNKNOWN};
 }
 
 static struct verdict check_verdict(const struct registry_item *check, struct verdict host)
@@ -59,10 +35,11 @@ static struct verdict check_verdict(const struct registry_item *check, struct ve
     if (registry_check_status(check) != REGISTRY_CRITICAL) {
         return (struct verdict){.health = HEALTH_PASSING};
     }
-    const bool is_silent =
-        registry_check_connects(&check->record)
-            ? probe_was_silent(check)
-            : output_has(check, REGISTRY_TTL_EXPIRED_TEXT) && host.health != HEALTH_PASSING;
+    const struct registry_output output =
+        registry_output_read(registry_check_output(&check->record));
+    const bool is_silent = registry_check_connects(&check->record)
+                               ? output.is_silent
+                               : output.mentions_expiry && host.health != HEALTH_PASSING;
     return (struct verdict){.health = is_silent ? HEALTH_SILENT : HEALTH_RESPONDING,
                             .silent_index = check->modify_index};
 }

@@ -78,26 +78,12 @@ bool registry_target_read(const struct registry_record *check,
     return registry_text(check, tag).size > 0;
 }
 
-/* An output is "KIND VERB TARGET: RESULT". Only a result that begins with an HTTP status or an RPC error can quote the
- * service's own text. */
-enum registry_cause registry_cause_of_output(struct rk_bytes output)
-{
-    (void)take_until(&output, REGISTRY_BYTES(": "));
-    if (rk_bytes_has_prefix(output, REGISTRY_BYTES("503")) ||
-        rk_bytes_has_prefix(output, REGISTRY_BYTES("serving status: NOT_SERVING"))) {
-        return REGISTRY_CAUSE_STANDBY;
-    }
-    return rk_bytes_has_prefix(output, REGISTRY_BYTES("connection refused"))
-               ? REGISTRY_CAUSE_REFUSED
-               : REGISTRY_CAUSE_OTHER;
-}
-
 enum registry_cause registry_check_cause(const struct registry_item *check)
 {
     return registry_check_status(check) == REGISTRY_CRITICAL &&
                    registry_check_connects(&check->record) &&
                    registry_number(&check->record, REGISTRY_CHECK_TTL) == 0
-               ? registry_cause_of_output(registry_text(&check->record, REGISTRY_CHECK_OUTPUT))
+               ? registry_output_read(registry_check_output(&check->record)).cause
                : REGISTRY_CAUSE_OTHER;
 }
 

@@ -26,14 +26,7 @@ bool registry_host_is_local(struct rk_bytes host);
 /* Whether an instance with this Address, which may be empty, is known to run on the host whose serfHealth is `check`. */
 bool registry_host_has_address(const struct registry_item *check, struct rk_bytes address);
 
-enum registry_cause {
-    REGISTRY_CAUSE_OTHER,   /* also if the check is not critical, or is not probed */
-    REGISTRY_CAUSE_REFUSED, /* the machine is up, and the port is closed */
-    REGISTRY_CAUSE_STANDBY, /* a running program answers 503 or NOT_SERVING */
-};
-
-/* Classifies an output of the prober. */
-enum registry_cause registry_cause_of_output(struct rk_bytes output);
+/* Returns REGISTRY_CAUSE_OTHER if the check is not critical, or is not probed. */
 enum registry_cause registry_check_cause(const struct registry_item *check);
 /* Whether any check of the instance that `check` belongs to fails for this cause. False for a node's check. */
 bool registry_instance_has_cause(const struct registry_root *root,

@@ -5,6 +5,7 @@
 #include "base/buf.h"
 #include "base/le.h"
 #include "base/text/parse.h"
+#include "registry/check.h"
 
 #define TEXT(text)                                                \
     {                                                             \
@@ -91,8 +92,8 @@ void catalog_member_check(const struct sm_node *member, struct catalog_own *ret)
 {
     static const struct rk_bytes id = TEXT("serfHealth");
     static const struct rk_bytes name = TEXT("Serf Health Status");
-    static const struct rk_bytes alive = TEXT("Agent alive and reachable");
-    static const struct rk_bytes gone = TEXT("Agent not live or unreachable");
+    static const struct rk_bytes alive = TEXT(REGISTRY_HOST_ALIVE_TEXT);
+    static const struct rk_bytes gone = TEXT(REGISTRY_HOST_SILENT_TEXT);
 
     ret->number[0] = (uint8_t)member->status;
     ret->item = (struct registry_item){

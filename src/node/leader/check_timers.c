@@ -10,8 +10,6 @@
 #include "registry/probed.h"
 #include "registry/report.h"
 
-#define EXPIRED REGISTRY_TTL_EXPIRED_TEXT
-
 enum { HALTED_RECHECK_MS = 10 * 1000, SURVEYING_RECHECK_MS = 1000 };
 
 /* --- the table --- */
@@ -158,7 +156,7 @@ static struct rk_bytes output_of(const struct registry_item *check)
 static bool has_expired(const struct registry_item *check)
 {
     return registry_check_status(check) == REGISTRY_CRITICAL &&
-           rk_bytes_has_prefix(output_of(check), REGISTRY_BYTES(EXPIRED));
+           registry_output_kind(output_of(check)) == REGISTRY_OUTPUT_TTL_EXPIRED;
 }
 
 /* A probed check starts out critical. It is not failing until its first run, which always sets an output. */
@@ -374,10 +372,7 @@ void check_report_expired(const struct timed_check *check, struct rk_buf *items)
     struct rk_buf output;
 
     rk_buf_init(&output, REGISTRY_TEXT_SIZE_MAX);
-    rk_buf_append_text(&output,
-                       last.size > 0 ? EXPIRED " (last output before timeout follows): " : EXPIRED);
-    const size_t room = REGISTRY_TEXT_SIZE_MAX - output.size;
-    rk_buf_append(&output, last.data, last.size < room ? last.size : room);
+    registry_output_write_expired(&output, last);
     report(check->item, is_of_proxy(check->item) ? REGISTRY_REPORT_OVER : REGISTRY_REPORT_STATUS,
            rk_buf_bytes(&output), items);
     rk_buf_done(&output);

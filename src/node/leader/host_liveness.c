@@ -2,8 +2,6 @@
 
 #include "registry/report.h"
 
-#define REVIVED_TEXT "Agent alive and sending TTL updates"
-
 bool host_liveness_find_critical(const struct registry_root *root, struct rk_bytes node,
                                  struct registry_item *ret)
 {
@@ -11,18 +9,12 @@ bool host_liveness_find_critical(const struct registry_root *root, struct rk_byt
            registry_check_status(ret) == REGISTRY_CRITICAL;
 }
 
-/* The old output is kept from its colon on, because that part names the port to probe (checks/host.h). */
 void host_liveness_report(const struct registry_item *check, struct rk_buf *items)
 {
-    const struct rk_bytes old = registry_text(&check->record, REGISTRY_CHECK_OUTPUT);
-    const uint8_t *colon = old.size > 0 ? memchr(old.data, ':', old.size) : NULL;
     struct rk_buf output;
 
     rk_buf_init(&output, REGISTRY_TEXT_SIZE_MAX);
-    rk_buf_append_text(&output, REVIVED_TEXT);
-    if (colon != NULL) {
-        rk_buf_append(&output, colon, old.size - (size_t)(colon - old.data));
-    }
+    registry_output_write_revived(&output, registry_check_output(&check->record));
     registry_report_put(items, &(struct registry_report){.verb = REGISTRY_REPORT_STATUS,
                                                          .node = check->node,
                                                          .id = check->id,
@@ -56,8 +48,8 @@ static bool is_contradicted(const struct host_liveness *liveness,
         !registry_check_is_of_host(&item)) {
         return false;
     }
-    const bool was_revived = rk_bytes_has_prefix(registry_text(&item.record, REGISTRY_CHECK_OUTPUT),
-                                                 REGISTRY_BYTES(REVIVED_TEXT));
+    const bool was_revived =
+        registry_output_kind(registry_check_output(&item.record)) == REGISTRY_OUTPUT_HOST_REVIVED;
     const uint64_t limit_ms =
         was_revived ? HOST_LIVENESS_REVIVED_MS_MAX : REGISTRY_HOST_EVIDENCE_MS_MAX;
     registry_walk_all(&walk, liveness->root, REGISTRY_CHECK, report->node);

@@ -232,8 +232,8 @@ struct app_checks sm_app_checks_read(const struct registry_root *root,
             checks.oldest_index = check.modify_index;
         }
         if (health_of(&check) == SM_APP_CRITICAL && has_ttl(&check) &&
-            rk_bytes_has_prefix(registry_text(&check.record, REGISTRY_CHECK_OUTPUT),
-                                REGISTRY_BYTES(REGISTRY_TTL_EXPIRED_TEXT))) {
+            registry_output_kind(registry_check_output(&check.record)) ==
+                REGISTRY_OUTPUT_TTL_EXPIRED) {
             checks.is_silent = true;
         }
     }

@@ -3,6 +3,7 @@
 #include <fnmatch.h>
 #include <sys/resource.h>
 
+#include "registry/output.h"
 #include "support/run.h"
 #include "unit/checks/probe_fixture.h"
 
@@ -21,6 +22,20 @@ struct row {
     const char *output; /* a glob pattern */
 };
 
+/* The registry learns how a probe has ended only from its output. */
+static void expect_output_to_tell(const struct outcome *got)
+{
+    const struct registry_output read = registry_output_read(rk_bytes_of(got->output));
+    const bool is_standby =
+        strstr(got->output, "/503: ") != NULL || strstr(got->output, "/down: ") != NULL;
+    const enum registry_cause cause = got->connection == PROBE_REFUSED ? REGISTRY_CAUSE_REFUSED
+                                      : is_standby                     ? REGISTRY_CAUSE_STANDBY
+                                                                       : REGISTRY_CAUSE_OTHER;
+    const bool is_silent = got->connection == PROBE_SILENT || got->connection == PROBE_NOT_TRIED;
+
+    ck_assert_msg(read.cause == cause && read.is_silent == is_silent, "%.500s", got->output);
+}
+
 static void expect(const struct row *rows, int count)
 {
     for (int i = 0; i < count; i++) {
@@ -29,6 +44,7 @@ static void expect(const struct row *rows, int count)
                           fnmatch(with_ports(rows[i].output), got.output, 0) == 0,
                       "row %d: status %u, connection %u: %.500s", i, got.status, got.connection,
                       got.output);
+        expect_output_to_tell(&got);
     }
 }
 
