@@ -20,9 +20,8 @@
 
 struct claim {
     struct acl_form form; /* of the policy */
-    const struct node_view *node;
+    struct caller caller;
     struct host unnamed; /* the caller's host without a name */
-    char address[RK_ADDRESS_SIZE_MAX + 1];
     const char *name;
 };
 
@@ -47,8 +46,8 @@ static bool had_name(const struct claim *claim)
 
 static bool is_member(const struct claim *claim, const char *name)
 {
-    for (uint32_t i = 0; i < claim->node->members_count; i++) {
-        if (rk_host_equal(rk_bytes_of(claim->node->members[i].name), rk_bytes_of(name))) {
+    for (uint32_t i = 0; i < claim->caller.node->members_count; i++) {
+        if (rk_host_equal(rk_bytes_of(claim->caller.node->members[i].name), rk_bytes_of(name))) {
             return true;
         }
     }
@@ -85,13 +84,13 @@ static bool is_free(const struct claim *claim)
         return strcmp(claim->name, claim->unnamed.name) == 0;
     }
     if (rk_ip_parse(claim->name, strlen(claim->name), ip)) {
-        return strcmp(claim->name, claim->address) == 0;
+        return strcmp(claim->name, claim->caller.address) == 0;
     }
     registry_walk_all(&walk, &root->registry, REGISTRY_NODE, REGISTRY_BYTES(""));
     while (registry_walk_next(&walk, &item)) {
         if (rk_host_equal(item.node, rk_bytes_of(claim->name)) && !is_reusable(root, item.node) &&
             !rk_bytes_equal_text(registry_text(&item.record, REGISTRY_NODE_ADDRESS),
-                                 claim->address)) {
+                                 claim->caller.address)) {
             return false;
         }
     }
@@ -212,16 +211,16 @@ static enum api_action claim_run(struct claim *claim)
 static enum api_action claim_begin(struct api_call *call, const struct node_view *node,
                                    struct http_response *response)
 {
-    struct claim claim = {.node = node};
+    struct claim claim = {.name = NULL};
     enum api_action action = API_RESPOND;
     char name[ACL_WORD_SIZE];
 
-    host_by_address(call, node, NULL, &claim.unnamed);
-    host_origin(call, node, claim.address);
+    host_caller_of(call, node, &claim.caller);
+    host_named(&claim.caller, NULL, &claim.unnamed);
     acl_form_init(&claim.form, call, ACL_POLICIES, response);
     if (acl_form_body(&claim.form)) {
         const struct rk_json_value value = record_pick(&claim.form.body, "Node", NULL);
-        claim.name = acl_value_is_empty(&value) ? claim.address : acl_word_of(&value, name);
+        claim.name = acl_value_is_empty(&value) ? claim.caller.address : acl_word_of(&value, name);
         action = claim_run(&claim);
     }
     acl_form_done(&claim.form);

@@ -133,13 +133,14 @@ void agent_other_host_hint(const struct api_call *call, const struct sm_root *ro
     }
 }
 
-void agent_locate(struct api_call *call, const struct node_view *node, enum registry_kind kind,
-                  struct rk_bytes id, struct host *host)
+void agent_locate(struct api_call *call, struct caller *caller, enum registry_kind kind,
+                  struct rk_bytes id)
 {
     struct registry_item item;
 
-    machine_locate(call, call->root, node, kind, id, host);
-    if (id.size > 0 && !registry_get(&call->root->registry, kind, host_name(host), id, &item)) {
+    machine_locate(caller, call->root, kind, id);
+    if (id.size > 0 &&
+        !registry_get(&call->root->registry, kind, host_name(&caller->host), id, &item)) {
         agent_other_host_hint(call, call->root, kind, id, " ", &call->prepared_body);
     }
 }
@@ -151,13 +152,12 @@ static bool text_pick(const struct rk_json_value *body, const char *name, const 
     return ret->kind != RK_JSON_NULL && ret->text.size > sizeof("\"\"") - 1;
 }
 
-void agent_machine_take(struct api_call *call, const struct node_view *node,
+void agent_machine_take(struct api_call *call, struct caller *caller,
                         struct registration *registration, enum registry_kind kind,
                         const struct rk_json_value *body)
 {
     struct rk_json_value id = {.kind = RK_JSON_NULL};
     struct rk_buf text;
-    struct host host;
 
     const bool must_exist =
         kind == REGISTRY_CHECK && text_pick(body, "ServiceID", "service_id", &id);
@@ -167,17 +167,16 @@ void agent_machine_take(struct api_call *call, const struct node_view *node,
                !text_pick(body, "ID", NULL, &id)) {
         (void)text_pick(body, "Name", NULL, &id);
     }
-    host_of(call, node, &host);
     rk_buf_init(&text, REGISTRY_CHECK_ID_SIZE_MAX);
     const bool has_id = rk_json_read_text(&id, &text) == RK_OK;
     if (has_id && must_exist) {
-        agent_locate(call, node, kind, rk_buf_bytes(&text), &host);
+        agent_locate(call, caller, kind, rk_buf_bytes(&text));
     } else if (has_id) {
-        machine_locate(call, call->root, node, kind, rk_buf_bytes(&text), &host);
+        machine_locate(caller, call->root, kind, rk_buf_bytes(&text));
     }
     rk_buf_done(&text);
-    machine_check_address(call, &host);
-    agent_host_take(registration, &host);
+    machine_check_address(call, caller);
+    agent_host_take(registration, &caller->host);
 }
 
 static void unknown(const struct api_call *call, const char *what, struct http_response *response)

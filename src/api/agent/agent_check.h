@@ -19,7 +19,7 @@ bool agent_service_checks_take(struct registration *registration, const struct r
 void agent_host_take(struct registration *registration, const struct host *host);
 
 /* The same for whichever host of the machine has the item that `body` defines. */
-void agent_machine_take(struct api_call *call, const struct node_view *node,
+void agent_machine_take(struct api_call *call, struct caller *caller,
                         struct registration *registration, enum registry_kind kind,
                         const struct rk_json_value *body);
 
@@ -38,8 +38,8 @@ void agent_other_host_hint(const struct api_call *call, const struct sm_root *ro
                            enum registry_kind kind, struct rk_bytes id, const char *separator,
                            struct rk_buf *hint);
 /* machine_locate() for a write. It prepares that hint in call->prepared_body, because the response has no root. */
-void agent_locate(struct api_call *call, const struct node_view *node, enum registry_kind kind,
-                  struct rk_bytes id, struct host *host);
+void agent_locate(struct api_call *call, struct caller *caller, enum registry_kind kind,
+                  struct rk_bytes id);
 
 /* 404 `Unknown service ID "x". ...`, `Unknown check ID "x". ...`, and the prepared hint. */
 void agent_service_unknown(const struct api_call *call, struct http_response *response);

@@ -32,26 +32,27 @@ void agent_proxy_list_begin(struct catalog_list *list, const struct api_call *ca
                             const struct node_view *node, enum registry_kind kind,
                             struct http_response *response)
 {
+    struct caller caller;
+
+    host_caller_of(call, node, &caller);
     list->has_digests = http_request_header(call->request, PROXY_COMPARE_HEADER) != NULL;
-    list->is_for_proxy = list->has_digests || host_of_proxy(call) != NULL;
+    list->is_for_proxy = list->has_digests || caller.proxy_name != NULL;
     readable_header_agent(call, kind == REGISTRY_CHECK, response);
-    machine_list_begin(list, call, node, kind);
+    machine_list_begin(list, &caller, kind);
     if (!list->has_digests) {
         return;
     }
-    struct host host;
     char text[RK_ADDRESS_SIZE_MAX + 1];
-    host_of(call, node, &host);
     http_response_header_u64(response, PROXY_TIME_HEADER, node->cluster_time_ms);
     api_name_cluster(response, node);
-    if (call->parameters.host == NULL) { /* the listing is that of this address */
+    if (caller.given_name == NULL) { /* the listing is that of this address */
         caller_text(call, text);
         http_response_header(response, "X-Raftkv-Source", text);
     }
-    const struct rk_bytes address = address_of(&list->root.registry, host_name(&host));
+    const struct rk_bytes address = address_of(&list->root.registry, host_name(&caller.host));
     if (address.size > 0 &&
         (call->access == NULL ||
-         acl_allows(&call->access->token.rights, ACL_NODE, host_name(&host), ACL_READ))) {
+         acl_allows(&call->access->token.rights, ACL_NODE, host_name(&caller.host), ACL_READ))) {
         (void)snprintf(text, sizeof(text), "%.*s", (int)address.size, (const char *)address.data);
         http_response_header(response, PROXY_HOST_ADDRESS_HEADER, text);
     }
@@ -176,7 +177,7 @@ bool agent_proxy_replaces(const struct api_call *call, const struct registration
     return is_marked;
 }
 
-bool agent_proxy_move(const struct api_call *call, const struct node_view *node,
+bool agent_proxy_move(const struct api_call *call, const struct caller *caller,
                       struct registration *registration)
 {
     struct rk_buf before = registration->checks;
@@ -190,7 +191,7 @@ bool agent_proxy_move(const struct api_call *call, const struct node_view *node,
     if (http_request_header(call->request, PROXY_MOVE_HEADER) == NULL || before.overflowed) {
         return false;
     }
-    host_by_address(call, node, NULL, &from);
+    host_named(caller, NULL, &from);
     rk_buf_init(&registration->checks, RK_COMMAND_SIZE_MAX);
     while (registry_check_next(&rest, &id, &bytes) &&
            registry_record_read(REGISTRY_CHECK, bytes, &check)) {

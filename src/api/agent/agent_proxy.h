@@ -22,7 +22,7 @@ enum api_action agent_proxy_claim(struct api_call *call, struct registration *re
 bool agent_proxy_replaces(const struct api_call *call, const struct registration *registration);
 
 /* With PROXY_MOVE_HEADER, gives the checks the status that they have on the host of the caller's address, and returns true. */
-bool agent_proxy_move(const struct api_call *call, const struct node_view *node,
+bool agent_proxy_move(const struct api_call *call, const struct caller *caller,
                       struct registration *registration);
 
 #endif

@@ -61,19 +61,19 @@ static enum api_action check_register_begin(struct api_call *call, const struct 
     struct registry_registration options = {.has_node = true};
     struct registration registration;
     struct rk_json_value body;
-    struct host host;
+    struct caller caller;
     enum api_action action = API_RESPOND;
 
-    if (!host_find(call, node, response, &host) || !body_read_object(call, response, &body) ||
-        !head_check(&body, response)) {
+    if (!host_caller_find(call, node, response, &caller) ||
+        !body_read_object(call, response, &body) || !head_check(&body, response)) {
         return API_RESPOND;
     }
     const struct registration_check with = {.definition = &body};
     registration_init(&registration, response);
-    registration_set_caller(&registration, call, node);
-    agent_machine_take(call, node, &registration, REGISTRY_CHECK, &body);
+    registration_set_caller(&registration, call, &caller);
+    agent_machine_take(call, &caller, &registration, REGISTRY_CHECK, &body);
     if (agent_check_take(&registration, &body, &with)) {
-        options.keeps_status = !agent_proxy_move(call, node, &registration);
+        options.keeps_status = !agent_proxy_move(call, &caller, &registration);
         const bool is_claim =
             http_request_header(call->request, PROXY_CLAIM_HEADER) != NULL &&
             rk_bytes_equal_text(rk_buf_bytes(&registration.check_id), PROXY_CHECK);
@@ -119,28 +119,28 @@ static bool id_check(const struct api_call *call, struct http_response *response
 static enum api_action check_deregister_begin(struct api_call *call, const struct node_view *node,
                                               struct http_response *response)
 {
-    struct host host;
+    struct caller caller;
 
-    if (!host_find(call, node, response, &host) || !id_check(call, response)) {
+    if (!host_caller_find(call, node, response, &caller) || !id_check(call, response)) {
         return API_RESPOND;
     }
-    agent_locate(call, node, REGISTRY_CHECK, request_key(call), &host);
+    agent_locate(call, &caller, REGISTRY_CHECK, request_key(call));
     const struct sm_command command = {.type = SM_COMMAND_DEREGISTER,
                                        .deregister = {.kind = REGISTRY_CHECK,
                                                       .must_exist = true,
-                                                      .node = host_name(&host),
+                                                      .node = host_name(&caller.host),
                                                       .id = request_key(call)}};
-    return propose(call, &command, sizeof(host.name) + request_key(call).size);
+    return propose(call, &command, sizeof(caller.host.name) + request_key(call).size);
 }
 
 static enum api_action set_begin(struct api_call *call, const struct node_view *node,
                                  struct http_response *response, enum registry_status status,
                                  struct rk_bytes output)
 {
-    struct host host;
+    struct caller caller;
     uint64_t sequence = 0;
 
-    if (!host_find(call, node, response, &host) || !id_check(call, response) ||
+    if (!host_caller_find(call, node, response, &caller) || !id_check(call, response) ||
         !sequence_header_parse(call, response, &sequence)) {
         return API_RESPOND;
     }
@@ -149,15 +149,16 @@ static enum api_action set_begin(struct api_call *call, const struct node_view *
     if (!proxy_key_may_have_copy(call, node)) {
         call->token = NULL;
     }
-    agent_locate(call, node, REGISTRY_CHECK, request_key(call), &host);
+    agent_locate(call, &caller, REGISTRY_CHECK, request_key(call));
     const struct sm_command command = {.type = SM_COMMAND_CHECK_SET,
                                        .check = {.status = status,
-                                                 .node = host_name(&host),
+                                                 .node = host_name(&caller.host),
                                                  .id = request_key(call),
                                                  .output = output,
                                                  .sequence = sequence}};
     return propose(call, &command,
-                   sizeof(host.name) + request_key(call).size + output.size + sizeof(sequence));
+                   sizeof(caller.host.name) + request_key(call).size + output.size +
+                       sizeof(sequence));
 }
 
 static enum api_action note_begin(struct api_call *call, const struct node_view *node,

@@ -135,17 +135,17 @@ static void health_id_finish(struct api_call *call, const struct sm_root *root,
 {
     struct registry_item service;
     struct rk_json json;
-    struct host host;
+    struct caller caller;
 
     (void)ret_streams;
-    host_of(call, node, &host);
-    machine_locate(call, root, node, REGISTRY_SERVICE, request_key(call), &host);
+    host_caller_of(call, node, &caller);
+    machine_locate(&caller, root, REGISTRY_SERVICE, request_key(call));
     answer_standing_headers(response, node);
     if (!access_may_look_up(call->access, ACL_SERVICE, request_key(call))) {
         return;
     }
-    access_note_name(call->access, ACL_NODE, host_name(&host));
-    if (registry_get(&root->registry, REGISTRY_SERVICE, host_name(&host), request_key(call),
+    access_note_name(call->access, ACL_NODE, host_name(&caller.host));
+    if (registry_get(&root->registry, REGISTRY_SERVICE, host_name(&caller.host), request_key(call),
                      &service) &&
         access_shows_service(call->access, &service)) {
         const uint64_t state = checks_aggregate(&root->registry, &service, NULL, NULL);
@@ -176,18 +176,19 @@ static void health_name_finish(struct api_call *call, const struct sm_root *root
     struct catalog_list *list = catalog_list_new(call, root, response, aggregated_step);
     struct registry_walk walk;
     struct registry_item service;
-    struct host host;
+    struct caller caller;
+    struct host other_host;
     uint64_t worst = 0;
 
-    host_of(call, node, &host);
+    host_caller_of(call, node, &caller);
     answer_standing_headers(response, node);
-    access_note_name(call->access, ACL_NODE, host_name(&host));
-    registry_walk_on_node(&walk, &root->registry, request_key(call), host_name(&host));
+    access_note_name(call->access, ACL_NODE, host_name(&caller.host));
+    registry_walk_on_node(&walk, &root->registry, request_key(call), host_name(&caller.host));
     list->walk = walk;
-    list->has_other_walk = machine_other_host(call, root, node, &host);
+    list->has_other_walk = machine_other_host(&caller, root, &other_host);
     if (list->has_other_walk) {
         registry_walk_on_node(&list->other_walk, &root->registry, request_key(call),
-                              host_name(&host));
+                              host_name(&other_host));
     }
     struct registry_walk other = list->other_walk;
     while (registry_walk_next(&walk, &service) ||

@@ -120,15 +120,15 @@ static enum api_action maintenance_start(struct api_call *call, const struct hos
 }
 
 /* One command changes one host. A proxy repeats the request for the other, and any other caller is told to. */
-static void other_host_note(struct api_call *call, const struct node_view *node,
-                            const struct host *host)
+static void other_host_note(struct api_call *call, const struct caller *caller)
 {
     struct host other;
 
-    if (machine_other_host(call, call->root, node, &other) && strcmp(other.name, host->name) != 0) {
+    if (machine_other_host(caller, call->root, &other) &&
+        strcmp(other.name, caller->host.name) != 0) {
         call->memo = rk_heap_text(other.name);
     }
-    if (call->memo != NULL && host_of_proxy(call) == NULL) {
+    if (call->memo != NULL && caller->proxy_name == NULL) {
         warning_add(call, "the machine has a second host: repeat the request for the one "
                           "in " PROXY_OTHER_HOST_HEADER);
     }
@@ -147,18 +147,18 @@ static enum api_action maintenance_begin(struct api_call *call, const struct nod
                                          const struct maintenance *maintenance,
                                          struct http_response *response)
 {
-    struct host host;
+    struct caller caller;
     bool is_on = false;
 
-    if (!host_find(call, node, response, &host) || !enable_take(call, response, &is_on)) {
+    if (!host_caller_find(call, node, response, &caller) || !enable_take(call, response, &is_on)) {
         return API_RESPOND;
     }
-    agent_locate(call, node, REGISTRY_SERVICE, maintenance->service, &host);
+    agent_locate(call, &caller, REGISTRY_SERVICE, maintenance->service);
     if (maintenance->service.size == 0) {
-        other_host_note(call, node, &host);
+        other_host_note(call, &caller);
     }
-    return is_on ? maintenance_start(call, &host, maintenance, response)
-                 : maintenance_end(call, &host, maintenance);
+    return is_on ? maintenance_start(call, &caller.host, maintenance, response)
+                 : maintenance_end(call, &caller.host, maintenance);
 }
 
 static void service_check_id_init(struct maintenance *maintenance)

@@ -51,16 +51,16 @@ static enum api_action service_register_begin(struct api_call *call, const struc
 {
     struct registration registration;
     struct rk_json_value body;
-    struct host host;
+    struct caller caller;
     enum api_action action = API_RESPOND;
 
-    if (!host_find(call, node, response, &host) || !body_read_object(call, response, &body) ||
-        !name_check(&body, response)) {
+    if (!host_caller_find(call, node, response, &caller) ||
+        !body_read_object(call, response, &body) || !name_check(&body, response)) {
         return API_RESPOND;
     }
     registration_init(&registration, response);
-    registration_set_caller(&registration, call, node);
-    agent_machine_take(call, node, &registration, REGISTRY_SERVICE, &body);
+    registration_set_caller(&registration, call, &caller);
+    agent_machine_take(call, &caller, &registration, REGISTRY_SERVICE, &body);
     if (registration_take_service(&registration, &body, "Name") &&
         agent_address_default(call, &registration) && agent_addresses_take(&registration) &&
         agent_service_checks_take(&registration, &body) &&
@@ -68,7 +68,7 @@ static enum api_action service_register_begin(struct api_call *call, const struc
         const struct rk_json_value connect = record_pick(&body, "Connect", NULL);
         const struct rk_json_value sidecar =
             record_pick(&connect, "SidecarService", "sidecar_service");
-        const bool is_move = agent_proxy_move(call, node, &registration);
+        const bool is_move = agent_proxy_move(call, &caller, &registration);
         const struct registry_registration options = {
             .has_node = true,
             .keeps_status = !is_move,
@@ -114,20 +114,20 @@ static void service_register_finish(struct api_call *call, const struct sm_resul
 static enum api_action service_deregister_begin(struct api_call *call, const struct node_view *node,
                                                 struct http_response *response)
 {
-    struct host host;
+    struct caller caller;
 
-    if (!host_find(call, node, response, &host)) {
+    if (!host_caller_find(call, node, response, &caller)) {
         return API_RESPOND;
     }
     if (!id_is_legal(call)) {
         agent_service_unknown(call, response);
         return API_RESPOND;
     }
-    agent_locate(call, node, REGISTRY_SERVICE, request_key(call), &host);
+    agent_locate(call, &caller, REGISTRY_SERVICE, request_key(call));
     struct sm_command command = {.type = SM_COMMAND_DEREGISTER,
                                  .deregister = {.kind = REGISTRY_SERVICE,
                                                 .must_exist = true,
-                                                .node = host_name(&host),
+                                                .node = host_name(&caller.host),
                                                 .id = request_key(call)}};
     const char *notes = call->parameters.check_notes;
     const size_t notes_size = notes != NULL ? strlen(notes) : 0;
@@ -140,7 +140,7 @@ static enum api_action service_deregister_begin(struct api_call *call, const str
         command.deregister.notes =
             (struct rk_bytes){.data = (const uint8_t *)notes, .size = (uint32_t)notes_size};
     }
-    return propose(call, &command, sizeof(host.name) + request_key(call).size + notes_size);
+    return propose(call, &command, sizeof(caller.host.name) + request_key(call).size + notes_size);
 }
 
 void agent_service_finish(struct api_call *call, const struct sm_result *result,
@@ -220,11 +220,11 @@ static bool service_is_unchanged(struct api_call *call, const struct sm_root *ro
 {
     struct registry_item service;
     char hash[HASH_TEXT_SIZE];
-    struct host host;
+    struct caller caller;
 
-    host_of(call, node, &host);
-    machine_locate(call, root, node, REGISTRY_SERVICE, request_key(call), &host);
-    if (!registry_get(&root->registry, REGISTRY_SERVICE, host_name(&host), request_key(call),
+    host_caller_of(call, node, &caller);
+    machine_locate(&caller, root, REGISTRY_SERVICE, request_key(call));
+    if (!registry_get(&root->registry, REGISTRY_SERVICE, host_name(&caller.host), request_key(call),
                       &service) ||
         !access_shows_service(call->access, &service)) {
         return false;
@@ -242,16 +242,16 @@ static void service_finish(struct api_call *call, const struct sm_root *root,
     struct registry_item service;
     struct rk_json json;
     char hash[HASH_TEXT_SIZE];
-    struct host host;
+    struct caller caller;
 
     (void)ret_streams;
-    host_of(call, node, &host);
-    machine_locate(call, root, node, REGISTRY_SERVICE, request_key(call), &host);
+    host_caller_of(call, node, &caller);
+    machine_locate(&caller, root, REGISTRY_SERVICE, request_key(call));
     answer_standing_headers(response, node);
     if (!access_may_look_up(call->access, ACL_SERVICE, id)) {
         return;
     }
-    if (!registry_get(&root->registry, REGISTRY_SERVICE, host_name(&host), id, &service) ||
+    if (!registry_get(&root->registry, REGISTRY_SERVICE, host_name(&caller.host), id, &service) ||
         !access_shows_service(call->access, &service)) {
         answer_text_begin(response, 404);
         rk_buf_append_text(&response->body, "unknown service ID: ");

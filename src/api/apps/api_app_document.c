@@ -162,10 +162,15 @@ static enum api_action document_begin(struct api_call *call, const struct node_v
 
     call->memo = wanted;
     wanted->format = APP_FORMAT_JSON;
-    if (!app_name_check(call, response) || !app_version_parse(call, response, &wanted->version) ||
-        (given->instance != NULL &&
-         !(instance_check(call, response) && host_find(call, node, response, &wanted->host)))) {
+    if (!app_name_check(call, response) || !app_version_parse(call, response, &wanted->version)) {
         return API_RESPOND;
+    }
+    if (given->instance != NULL) {
+        struct caller caller;
+        if (!instance_check(call, response) || !host_caller_find(call, node, response, &caller)) {
+            return API_RESPOND;
+        }
+        wanted->host = caller.host;
     }
     if (given->format != NULL && !app_format_parse(rk_bytes_of(given->format), &wanted->format)) {
         return answer_text(response, 400, "Invalid format: expected json, yaml, env or properties");

@@ -13,12 +13,12 @@ static enum api_action report_begin(struct api_call *call, const struct node_vie
     struct sm_app_report *report = &command.app_report;
     enum api_action action = API_RESPOND;
     struct app_form form;
-    struct host host;
+    struct caller caller;
 
     app_form_init(&form, call, response);
-    if (app_form_report(&form, report) && host_find(call, node, response, &host) &&
+    if (app_form_report(&form, report) && host_caller_find(call, node, response, &caller) &&
         sequence_header_parse(call, response, &report->sequence)) {
-        report->node = report->node.size > 0 ? report->node : host_name(&host);
+        report->node = report->node.size > 0 ? report->node : host_name(&caller.host);
         action =
             app_propose(call, &command,
                         (size_t)report->app.size + report->node.size + report->service_id.size +

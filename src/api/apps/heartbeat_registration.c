@@ -90,14 +90,15 @@ bool heartbeat_registration_encode(const struct heartbeat_form *form, const stru
     const struct api_call *call = form->base.call;
     char name[REGISTRY_NAME_SIZE_MAX + 1] = "";
     struct registration registration;
-    struct host host;
+    struct caller caller;
 
     rk_bytes_copy(name, report->node);
-    host_named(call, node, name, &host);
+    host_caller_of(call, node, &caller);
+    host_named(&caller, name, &caller.host);
     registration_init(&registration, form->base.response);
-    registration_set_caller(&registration, call, node);
+    registration_set_caller(&registration, call, &caller);
     registration.has_heartbeat = true;
-    agent_host_take(&registration, &host);
+    agent_host_take(&registration, &caller.host);
     const bool is_valid =
         registration_take_instance(&registration, &form->service, service, report->service_id) &&
         app_name_add(&registration, report->app) && agent_address_default(call, &registration) &&

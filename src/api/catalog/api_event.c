@@ -131,10 +131,10 @@ struct event_list {
 static void select_for(const struct api_call *call, const struct sm_root *root,
                        const struct node_view *node, struct event_selection *ret)
 {
-    struct host host;
+    struct caller caller;
 
-    host_of(call, node, &host);
-    event_select(&root->registry, call->access, host_name(&host),
+    host_caller_of(call, node, &caller);
+    event_select(&root->registry, call->access, host_name(&caller.host),
                  rk_bytes_of(call->parameters.name), ret);
 }
 

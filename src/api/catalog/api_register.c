@@ -171,7 +171,9 @@ static enum api_action register_begin(struct api_call *call, const struct node_v
     }
     registration_init(&registration, response);
     registration.is_of_catalog = true;
-    registration_set_caller(&registration, call, node);
+    struct caller caller;
+    host_caller_of(call, node, &caller);
+    registration_set_caller(&registration, call, &caller);
     if (node_take(&registration, &body, !options.has_node) && service_take(&registration, &body) &&
         checks_take(&registration, &body)) {
         action = registration_propose(call, &registration, &options);

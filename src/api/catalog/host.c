@@ -74,33 +74,7 @@ static bool is_member(const struct node_view *node, const char *name)
     return false;
 }
 
-static void name_set(struct host *host, const char *name)
-{
-    const size_t size = strlen(name);
-
-    RK_ASSERT(size <= REGISTRY_NAME_SIZE_MAX);
-    memcpy(host->name, name, size + 1);
-}
-
-/* Names the host of a caller on this member's machine: `named` if given, else the machine's first member
- * by name. */
-static void neighbour_set(struct host *host, const struct node_view *node, const char *named)
-{
-    const struct node_view_member *first =
-        *host->address != '\0' ? member_at(node, host->address, strlen(host->address)) : NULL;
-
-    name_set(host, named != NULL ? named : first != NULL ? first->name : node->node_name);
-    /* Other members publish their own addresses. This member's address is kept, because the catalog does
-     * not have it yet right after the first start. */
-    if (named != NULL && strcmp(named, node->node_name) != 0 && is_member(node, named)) {
-        host->address[0] = '\0';
-    }
-}
-
-void host_of(const struct api_call *call, const struct node_view *node, struct host *ret)
-{
-    host_named(call, node, call->parameters.host, ret);
-}
+/* --- the caller --- */
 
 const char *host_of_proxy(const struct api_call *call)
 {
@@ -109,68 +83,65 @@ const char *host_of_proxy(const struct api_call *call)
     return name != NULL && proxy_name_is_valid(name) ? name : NULL;
 }
 
-void host_name_apart(const char *name, char ret[RK_NODE_NAME_SIZE_MAX + 1])
+/* Returns whether the caller has connected over loopback. */
+static bool origin_write(const struct api_call *call, const struct node_view *node,
+                         char ret[RK_ADDRESS_SIZE_MAX + 1])
 {
-    (void)snprintf(ret, RK_NODE_NAME_SIZE_MAX + 1, "proxy/%.58s", name);
-}
+    uint8_t address[RK_IP_SIZE];
 
-void host_named(const struct api_call *call, const struct node_view *node, const char *named,
-                struct host *ret)
-{
-    host_by_address(call, node, named != NULL ? named : host_of_proxy(call), ret);
-}
-
-void host_by_address(const struct api_call *call, const struct node_view *node, const char *named,
-                     struct host *ret)
-{
-    uint8_t caller[RK_IP_SIZE];
-
-    *ret = (struct host){.address = ""};
-    caller_address(call, caller);
-    if (is_loopback(caller)) {
-        own_address(call, node, ret->address);
-        neighbour_set(ret, node, named);
-        return;
+    caller_address(call, address);
+    if (is_loopback(address)) {
+        own_address(call, node, ret);
+        return true;
     }
-    rk_ip_write(caller, ret->address);
-    const struct node_view_member *member = member_at(node, ret->address, strlen(ret->address));
-    if (named == NULL && member != NULL) {
-        ret->address[0] = '\0';
-    }
-    name_set(ret, named != NULL ? named : member != NULL ? member->name : ret->address);
+    rk_ip_write(address, ret);
+    return false;
 }
 
 void host_origin(const struct api_call *call, const struct node_view *node,
                  char ret[RK_ADDRESS_SIZE_MAX + 1])
 {
-    uint8_t caller[RK_IP_SIZE];
-
-    caller_address(call, caller);
-    if (is_loopback(caller)) {
-        own_address(call, node, ret);
-    } else {
-        rk_ip_write(caller, ret);
-    }
+    (void)origin_write(call, node, ret);
 }
 
-bool host_is_remote(const struct api_call *call, const struct node_view *node)
+void host_named(const struct caller *caller, const char *name, struct host *ret)
 {
-    char origin[RK_ADDRESS_SIZE_MAX + 1];
+    const struct node_view *node = caller->node;
+    /* Members publish their own addresses. Over loopback, this member's address is kept, because the catalog does
+     * not have it yet right after the first start. */
+    const bool omits_address =
+        caller->is_loopback
+            ? name != NULL && strcmp(name, node->node_name) != 0 && is_member(node, name)
+            : name == NULL && caller->member_name != NULL;
+    const char *address = omits_address ? "" : caller->address;
 
-    host_origin(call, node, origin);
-    const size_t size = strlen(origin);
-    for (uint32_t i = 0; i < node->members_count; i++) {
-        const struct node_view_member *member = &node->members[i];
-        if (member->id == node->node_id) {
-            return !is_at(member->peer_address, origin, size) &&
-                   !is_at(member->client_address, origin, size);
-        }
+    if (name == NULL) {
+        name = caller->member_name != NULL ? caller->member_name : caller->address;
     }
-    return !is_at(call->options->peer_advertise, origin, size);
+    const size_t size = strlen(name);
+    RK_ASSERT(size <= REGISTRY_NAME_SIZE_MAX);
+    memcpy(ret->name, name, size + 1);
+    memcpy(ret->address, address, strlen(address) + 1);
 }
 
-bool host_find(const struct api_call *call, const struct node_view *node,
-               struct http_response *response, struct host *ret)
+void host_caller_of(const struct api_call *call, const struct node_view *node, struct caller *ret)
+{
+    const char *given = call->parameters.host;
+    const char *proxy = host_of_proxy(call);
+
+    ret->node = node;
+    ret->given_name = given;
+    ret->proxy_name = proxy;
+    ret->is_own = proxy != NULL && (given == NULL || strcmp(given, proxy) == 0);
+    ret->is_loopback = origin_write(call, node, ret->address);
+    const struct node_view_member *member =
+        *ret->address != '\0' ? member_at(node, ret->address, strlen(ret->address)) : NULL;
+    ret->member_name = member != NULL ? member->name : ret->is_loopback ? node->node_name : NULL;
+    host_named(ret, given != NULL ? given : proxy, &ret->host);
+}
+
+bool host_caller_find(const struct api_call *call, const struct node_view *node,
+                      struct http_response *response, struct caller *ret)
 {
     const char *named = call->parameters.host;
     const char *fault = named != NULL ? name_fault(REGISTRY_NODE, rk_bytes_of(named)) : NULL;
@@ -180,16 +151,36 @@ bool host_find(const struct api_call *call, const struct node_view *node,
         rk_buf_printf(&response->body, "Invalid value for ?node: a name %s", fault);
         return false;
     }
-    host_of(call, node, ret);
+    host_caller_of(call, node, ret);
     return true;
+}
+
+bool host_is_remote(const struct api_call *call, const struct caller *caller)
+{
+    const struct node_view *node = caller->node;
+    const size_t size = strlen(caller->address);
+
+    for (uint32_t i = 0; i < node->members_count; i++) {
+        const struct node_view_member *member = &node->members[i];
+        if (member->id == node->node_id) {
+            return !is_at(member->peer_address, caller->address, size) &&
+                   !is_at(member->client_address, caller->address, size);
+        }
+    }
+    return !is_at(call->options->peer_advertise, caller->address, size);
+}
+
+void host_name_apart(const char *name, char ret[RK_NODE_NAME_SIZE_MAX + 1])
+{
+    (void)snprintf(ret, RK_NODE_NAME_SIZE_MAX + 1, "proxy/%.58s", name);
 }
 
 enum api_action host_read_begin(struct api_call *call, const struct node_view *node,
                                 struct http_response *response)
 {
-    struct host host;
+    struct caller caller;
 
-    return host_find(call, node, response, &host) ? API_READ : API_RESPOND;
+    return host_caller_find(call, node, response, &caller) ? API_READ : API_RESPOND;
 }
 
 void host_source_header(const struct api_call *call, struct http_response *response)

@@ -20,30 +20,38 @@ struct host {
     char address[RK_ADDRESS_SIZE_MAX + 1]; /* "" for a member that publishes its own address */
 };
 
+/* The machine that has sent a request. A handler fills it once, and uses it only while it has the view of the cluster. Finding the
+ * machine's other host needs the catalog, so machine.h does that on demand. */
+struct caller {
+    const struct node_view *node;
+    const char *given_name;  /* from `?node=`, or NULL */
+    const char *proxy_name;  /* of the caller's proxy, or NULL */
+    const char *member_name; /* of the member at the caller's address, or NULL */
+    bool is_loopback;
+    bool is_own;                           /* the request is about the machine of that proxy */
+    char address[RK_ADDRESS_SIZE_MAX + 1]; /* as other machines see it, regardless of the names */
+    struct host host; /* has the first of the three names that exists, or else the address */
+};
+
 /* Returns false, with an error response, if `?node=` is not a valid name. */
-bool host_find(const struct api_call *call, const struct node_view *node,
-               struct http_response *response, struct host *ret);
-/* The same, for a call that host_find() has already validated. */
-void host_of(const struct api_call *call, const struct node_view *node, struct host *ret);
-/* The same, with a valid name or NULL in place of `?node=`. */
-void host_named(const struct api_call *call, const struct node_view *node, const char *named,
-                struct host *ret);
-/* The same, but ignores the name of the caller's proxy. */
-void host_by_address(const struct api_call *call, const struct node_view *node, const char *named,
-                     struct host *ret);
+bool host_caller_find(const struct api_call *call, const struct node_view *node,
+                      struct http_response *response, struct caller *ret);
+/* The same, for a call that has no `?node=` or is already validated. */
+void host_caller_of(const struct api_call *call, const struct node_view *node, struct caller *ret);
 
-/* Returns the name of the caller's proxy, or NULL. */
+/* Finds the host that the caller would have with a valid `name`, or, for NULL, without `?node=` and a named proxy. */
+void host_named(const struct caller *caller, const char *name, struct host *ret);
+/* Whether the caller runs on another machine than the member that took the request. */
+bool host_is_remote(const struct api_call *call, const struct caller *caller);
+
+/* These return only `proxy_name` and `address`, for the routes that need no host. */
 const char *host_of_proxy(const struct api_call *call);
-/* Returns the node for the sessions of a proxy that has a member's name. The sessions of all machines without a named proxy
- * are on the members, so a rule for the name itself would cover those too. */
-void host_name_apart(const char *name, char ret[RK_NODE_NAME_SIZE_MAX + 1]);
-
-/* Returns the caller's address as other machines see it, regardless of `?node=`. */
 void host_origin(const struct api_call *call, const struct node_view *node,
                  char ret[RK_ADDRESS_SIZE_MAX + 1]);
 
-/* Whether the caller runs on another machine than the member that took the request. */
-bool host_is_remote(const struct api_call *call, const struct node_view *node);
+/* Returns the node for the sessions of a proxy that has a member's name. The sessions of all machines without a named proxy
+ * are on the members, so a rule for the name itself would cover those too. */
+void host_name_apart(const char *name, char ret[RK_NODE_NAME_SIZE_MAX + 1]);
 
 /* Adds X-Raftkv-Source, the caller's address, if the request names its host with `?node=`. Such a client cannot
  * otherwise tell that its address has changed. */

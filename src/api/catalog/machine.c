@@ -22,14 +22,6 @@ bool machine_has_proxy(const struct sm_root *root, struct rk_bytes name)
     return has(root, REGISTRY_CHECK, name, REGISTRY_BYTES(PROXY_CHECK));
 }
 
-static bool is_own(const struct api_call *call)
-{
-    const char *name = host_of_proxy(call);
-
-    return name != NULL &&
-           (call->parameters.host == NULL || strcmp(call->parameters.host, name) == 0);
-}
-
 /* An address that several machines share stands for none of them. */
 static bool name_at(const struct sm_root *root, const char *address,
                     char ret[REGISTRY_NAME_SIZE_MAX + 1])
@@ -55,47 +47,45 @@ static bool name_at(const struct sm_root *root, const char *address,
     return count == 1 && strcmp(ret, address) != 0;
 }
 
-bool machine_other_host(const struct api_call *call, const struct sm_root *root,
-                        const struct node_view *node, struct host *ret)
+bool machine_other_host(const struct caller *caller, const struct sm_root *root, struct host *ret)
 {
     char name[REGISTRY_NAME_SIZE_MAX + 1];
 
-    if (is_own(call)) {
-        host_by_address(call, node, NULL, ret);
-        return strcmp(ret->name, host_of_proxy(call)) != 0 &&
+    if (caller->is_own) {
+        host_named(caller, NULL, ret);
+        return strcmp(ret->name, caller->proxy_name) != 0 &&
                has(root, REGISTRY_NODE, host_name(ret), REGISTRY_BYTES("")) &&
                !machine_has_proxy(root, host_name(ret));
     }
-    if (!name_at(root, call->parameters.host, name)) {
+    if (!name_at(root, caller->given_name, name)) {
         return false;
     }
-    host_named(call, node, name, ret);
+    host_named(caller, name, ret);
     return true;
 }
 
-void machine_locate(const struct api_call *call, const struct sm_root *root,
-                    const struct node_view *node, enum registry_kind kind, struct rk_bytes id,
-                    struct host *host)
+void machine_locate(struct caller *caller, const struct sm_root *root, enum registry_kind kind,
+                    struct rk_bytes id)
 {
+    const struct rk_bytes name = host_name(&caller->host);
     struct host other;
 
-    if (!has(root, kind, host_name(host), id) && machine_other_host(call, root, node, &other) &&
+    if (!has(root, kind, name, id) && machine_other_host(caller, root, &other) &&
         ((id.size > 0 && has(root, kind, host_name(&other), id)) ||
-         (!is_own(call) && !has(root, REGISTRY_NODE, host_name(host), REGISTRY_BYTES(""))))) {
-        *host = other;
+         (!caller->is_own && !has(root, REGISTRY_NODE, name, REGISTRY_BYTES(""))))) {
+        caller->host = other;
     }
 }
 
-void machine_list_begin(struct catalog_list *list, const struct api_call *call,
-                        const struct node_view *node, enum registry_kind kind)
+void machine_list_begin(struct catalog_list *list, const struct caller *caller,
+                        enum registry_kind kind)
 {
-    struct host host;
+    struct host other;
 
-    host_of(call, node, &host);
-    registry_walk_all(&list->walk, &list->root.registry, kind, host_name(&host));
-    list->has_other_walk = machine_other_host(call, &list->root, node, &host);
+    registry_walk_all(&list->walk, &list->root.registry, kind, host_name(&caller->host));
+    list->has_other_walk = machine_other_host(caller, &list->root, &other);
     if (list->has_other_walk) {
-        registry_walk_all(&list->other_walk, &list->root.registry, kind, host_name(&host));
+        registry_walk_all(&list->other_walk, &list->root.registry, kind, host_name(&other));
     }
 }
 
@@ -173,11 +163,12 @@ bool machine_is_allowed_by_address(const struct api_call *call, const struct hos
     return name_at(call->root, text, name) && rk_bytes_equal_text(host_name(host), name);
 }
 
-void machine_check_address(struct api_call *call, const struct host *host)
+void machine_check_address(struct api_call *call, const struct caller *caller)
 {
+    const struct host *host = &caller->host;
     struct registry_item item;
 
-    if (is_own(call) && host->address[0] != '\0' &&
+    if (caller->is_own && host->address[0] != '\0' &&
         registry_get(&call->root->registry, REGISTRY_NODE, host_name(host), REGISTRY_BYTES(""),
                      &item) &&
         !rk_bytes_equal_text(registry_text(&item.record, REGISTRY_NODE_ADDRESS), host->address)) {

@@ -14,17 +14,15 @@
 bool machine_has_proxy(const struct sm_root *root, struct rk_bytes name);
 
 /* Finds the other host of the machine that the request addresses. Returns false if the catalog has none. */
-bool machine_other_host(const struct api_call *call, const struct sm_root *root,
-                        const struct node_view *node, struct host *ret);
+bool machine_other_host(const struct caller *caller, const struct sm_root *root, struct host *ret);
 
-/* Replaces *host with the other one if the item is there, or if *host is an address that only stands for the name. */
-void machine_locate(const struct api_call *call, const struct sm_root *root,
-                    const struct node_view *node, enum registry_kind kind, struct rk_bytes id,
-                    struct host *host);
+/* Replaces caller->host with the other one if the item is there, or if it is an address that only stands for the name. */
+void machine_locate(struct caller *caller, const struct sm_root *root, enum registry_kind kind,
+                    struct rk_bytes id);
 
 /* List the items of the request's host, and then those of the other host that have another ID. */
-void machine_list_begin(struct catalog_list *list, const struct api_call *call,
-                        const struct node_view *node, enum registry_kind kind);
+void machine_list_begin(struct catalog_list *list, const struct caller *caller,
+                        enum registry_kind kind);
 bool machine_list_next(struct catalog_list *list, struct registry_item *ret);
 
 /* Whether the token is that of an invited machine, and the host is that of the address from which it calls. The machine's
@@ -36,6 +34,6 @@ bool machine_is_allowed_from_address(const struct api_call *call, const struct h
 bool machine_is_allowed_by_address(const struct api_call *call, const struct host *host);
 
 /* Warns if the name of the caller's proxy belongs to a catalog node at another address. */
-void machine_check_address(struct api_call *call, const struct host *host);
+void machine_check_address(struct api_call *call, const struct caller *caller);
 
 #endif

@@ -113,7 +113,10 @@ static uint64_t limit_of(const struct api_parameters *given)
 static void client_find(struct execution *it, const struct api_call *call,
                         const struct node_view *node)
 {
-    host_of(call, node, &it->host);
+    struct caller caller;
+
+    host_caller_of(call, node, &caller);
+    it->host = caller.host;
     caller_text(call, it->address);
     it->client = (struct query_client){.near = rk_bytes_of(call->parameters.near),
                                        .node = host_name(&it->host),

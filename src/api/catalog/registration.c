@@ -4,7 +4,6 @@
 
 #include "api/access.h"
 #include "api/answer.h"
-#include "api/catalog/host.h"
 #include "api/catalog/replacement.h"
 #include "api/propose.h"
 #include "api/warning.h"
@@ -45,10 +44,10 @@ void registration_done(struct registration *registration)
 }
 
 void registration_set_caller(struct registration *registration, const struct api_call *call,
-                             const struct node_view *node)
+                             const struct caller *caller)
 {
     registration->options = call->options;
-    host_origin(call, node, registration->origin);
+    memcpy(registration->origin, caller->address, strlen(caller->address) + 1);
 }
 
 /* --- a node --- */

@@ -7,6 +7,7 @@
 #define RK_API_CATALOG_REGISTRATION_H
 
 #include "api/api.h"
+#include "api/catalog/host.h"
 #include "api/record_json.h"
 #include "statemachine/command.h"
 
@@ -35,7 +36,7 @@ void registration_init(struct registration *registration, struct http_response *
 void registration_done(struct registration *registration);
 /* Records the caller's address, which checks are allowed to connect to. Call it before parsing checks. */
 void registration_set_caller(struct registration *registration, const struct api_call *call,
-                             const struct node_view *node);
+                             const struct caller *caller);
 
 /* Parses all node fields except the name. With `is_skipped` (SkipNodeUpdate), the address is optional. */
 bool registration_take_node(struct registration *registration, const struct rk_json_value *node,

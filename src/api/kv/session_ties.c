@@ -14,7 +14,7 @@ static const char unwatched_warning[] =
 
 struct creation {
     struct api_call *call;
-    const struct node_view *node;
+    const struct caller *caller;
     struct sm_command_session *session;
     bool names_node;
     struct session_names *names;
@@ -51,7 +51,7 @@ static enum sm_command_type ties_settle(const struct creation *creation, const s
 {
     struct session_record *record = &creation->session->record;
     const bool is_detached =
-        !creation->names_node && host_is_remote(creation->call, creation->node);
+        !creation->names_node && host_is_remote(creation->call, creation->caller);
 
     /* record->node remains the member's name, because ACL rules for sessions refer to it. */
     if (is_detached) {
@@ -84,7 +84,7 @@ static bool has_node_health(const struct session_record *record)
 static void machine_tie(const struct creation *creation, const struct host *host, const char *apart,
                         struct sm_command *command)
 {
-    const char *const nodes[] = {host->name, creation->node->node_name, apart, host->name};
+    const char *const nodes[] = {host->name, creation->caller->node->node_name, apart, host->name};
     struct session_record *record = &command->session.record;
 
     if (record->ttl_ms > 0 && !creation->names_node) {
@@ -115,21 +115,19 @@ static void machine_settle(struct creation *creation, struct sm_command *unnamed
     struct sm_command command = *unnamed;
     char *apart = creation->names->apart;
     struct registry_item check;
-    struct host other;
+    struct caller other = *creation->caller;
 
     host_name_apart(host->name, apart);
     machine_tie(creation, host, apart, &command);
     if (!propose_is_authorized(call, unnamed) ||
         !registry_host_check_get(&call->root->registry, host_name(host), &check)) {
-        unnamed->session.record.node = rk_bytes_of(creation->node->node_name);
+        unnamed->session.record.node = rk_bytes_of(creation->caller->node->node_name);
         unnamed->session.needs_node = creation->names_node = false;
     }
-    other = *host;
     for (uint32_t i = 0; i < command.session.record.checks_count; i++) {
-        machine_locate(call, call->root, creation->node, REGISTRY_CHECK,
-                       command.session.record.checks[i], &other);
+        machine_locate(&other, call->root, REGISTRY_CHECK, command.session.record.checks[i]);
     }
-    unnamed->type = ties_settle(creation, &other);
+    unnamed->type = ties_settle(creation, &other.host);
     if (command.type != SM_COMMAND_SESSION_CREATE && propose_is_authorized(call, unnamed)) {
         propose_fallback(call, unnamed, SESSION_RECORD_SIZE_MAX, unwatched_warning);
     }
@@ -139,18 +137,19 @@ static void machine_settle(struct creation *creation, struct sm_command *unnamed
 void session_ties_settle(struct api_call *call, const struct node_view *node,
                          struct sm_command *command, bool names_node, struct session_names *names)
 {
-    struct creation creation = {call, node, &command->session, names_node, names};
+    struct caller *caller = &names->caller;
+    struct creation creation = {call, caller, &command->session, names_node, names};
     const struct session_record *record = &command->session.record;
-    struct host *host = &names->host;
+    const struct host *host = &caller->host;
 
-    host_of(call, node, host);
-    if (host_of_proxy(call) != NULL &&
+    host_caller_of(call, node, caller);
+    if (caller->proxy_name != NULL &&
         (!names_node || rk_bytes_equal_text(record->node, host->name))) {
         machine_settle(&creation, command, host);
         return;
     }
     command->type = ties_settle(&creation, host);
-    if (!names_node && has_node_health(record) && host_is_remote(call, node)) {
+    if (!names_node && has_node_health(record) && host_is_remote(call, caller)) {
         warning_add(call, unwatched_warning);
     }
 }

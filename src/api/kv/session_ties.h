@@ -7,7 +7,7 @@
 
 /* Storage into which the command points. */
 struct session_names {
-    struct host host;
+    struct caller caller;
     char apart[RK_NODE_NAME_SIZE_MAX + 1];
 };
 
