@@ -6,9 +6,9 @@
 #include "base/net/http_status.h"
 #include "base/net/local_proxy.h"
 #include "base/text/parse.h"
-#include "cli/boot.h"
 #include "cli/defaults.h"
 #include "cli/input.h"
+#include "cli/own_name.h"
 #include "cli/settings_text.h"
 #include "cli/transfer.h"
 
@@ -37,27 +37,25 @@ static uint16_t proxy_port(void)
     return own_host_proxy_port_parse(port);
 }
 
-enum verdict { VERDICT_NO_PROXY, VERDICT_PENDING, VERDICT_TAKEN, VERDICT_FREE };
-
-static enum verdict verdict_read(CURL *easy, long status, const char *name)
+static enum own_name_verdict verdict_read(CURL *easy, long status, const char *name)
 {
     struct curl_header *header = NULL;
 
     if (curl_easy_header(easy, PROXY_TAKEN_HEADER, 0, CURLH_HEADER, -1, &header) == CURLHE_OK) {
-        return strcmp(header->value, name) == 0 ? VERDICT_TAKEN : VERDICT_FREE;
+        return strcmp(header->value, name) == 0 ? OWN_NAME_TAKEN : OWN_NAME_FREE;
     }
     if (curl_easy_header(easy, PROXY_PENDING_HEADER, 0, CURLH_HEADER, -1, &header) == CURLHE_OK) {
-        return strcmp(header->value, name) == 0 ? VERDICT_PENDING : VERDICT_FREE;
+        return strcmp(header->value, name) == 0 ? OWN_NAME_PENDING : OWN_NAME_FREE;
     }
     if (status >= HTTP_STATUS_INTERNAL_SERVER_ERROR) {
-        return VERDICT_PENDING;
+        return OWN_NAME_PENDING;
     }
-    return status == HTTP_STATUS_OK ? VERDICT_FREE : VERDICT_NO_PROXY;
+    return status == HTTP_STATUS_OK ? OWN_NAME_FREE : OWN_NAME_NO_PROXY;
 }
 
 /* The request has no token, because any user can listen on the port of a stopped proxy. */
-static enum verdict proxy_ask(uint16_t port, const char *name, uint32_t timeout_ms,
-                              struct client_response *response)
+static enum own_name_verdict proxy_ask(uint16_t port, const char *name, uint32_t timeout_ms,
+                                       struct client_response *response)
 {
     CURL *easy = curl_easy_init();
     char text[TEXT_SIZE];
@@ -71,9 +69,10 @@ static enum verdict proxy_ask(uint16_t port, const char *name, uint32_t timeout_
     curl_easy_setopt(easy, CURLOPT_WRITEDATA, &response->body);
     const CURLcode code = curl_easy_perform(easy);
     curl_easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &response->status);
-    const enum verdict verdict = code == CURLE_OK ? verdict_read(easy, response->status, name)
-                                 : code == CURLE_OPERATION_TIMEDOUT ? VERDICT_PENDING
-                                                                    : VERDICT_NO_PROXY;
+    const enum own_name_verdict verdict = code == CURLE_OK
+                                              ? verdict_read(easy, response->status, name)
+                                          : code == CURLE_OPERATION_TIMEDOUT ? OWN_NAME_PENDING
+                                                                             : OWN_NAME_NO_PROXY;
     curl_easy_cleanup(easy);
     return verdict;
 }
@@ -84,10 +83,10 @@ bool own_host_proxy_has_name(uint16_t port, const char *name)
     struct client_response response;
 
     client_response_init(&response);
-    const enum verdict verdict = proxy_ask(port, name, PROXY_ANSWER_MS, &response);
+    const enum own_name_verdict verdict = proxy_ask(port, name, PROXY_ANSWER_MS, &response);
     json_t *self = reply_parse(&response);
     const bool has_name =
-        verdict == VERDICT_FREE &&
+        verdict == OWN_NAME_FREE &&
         strcmp(reply_text(json_object_get(self, "Config"), "NodeName"), name) == 0;
     json_decref(self);
     client_response_done(&response);
@@ -104,9 +103,6 @@ static bool read_send(struct call *call)
     return false;
 }
 
-/* Without a word from the proxy, a check from this machine's address is taken for its own: the machine has rebooted, or
- * the command runs in a container. A name from the environment may be meant for another address, so it stays too,
- * unless a local proxy is still deciding, or this process has already seen it given up. */
 static bool name_check(struct call *call, const char *name, bool *ret_is_taken)
 {
     static bool was_taken;
@@ -119,20 +115,17 @@ static bool name_check(struct call *call, const char *name, bool *ret_is_taken)
         return false;
     }
     const char *notes = reply_text(json_object_get(call_json(call), PROXY_CHECK), "Notes");
-    *ret_is_taken = false;
-    if (call->response.source[0] != '\0' && !boot_is_in(boot_read(), notes)) {
+    struct own_name_facts facts = {
+        .holder = own_name_holder_of(boot_read(), notes, call->response.source),
+        .is_given = given != NULL && *given != '\0',
+        .was_taken = was_taken};
+    if (facts.holder != OWN_NAME_HOLDER_SELF) {
         struct client_response response;
         client_response_init(&response);
-        const enum verdict verdict =
-            proxy_ask(proxy_port(), name, call->request.timeout_ms, &response);
+        facts.verdict = proxy_ask(proxy_port(), name, call->request.timeout_ms, &response);
         client_response_done(&response);
-        const bool is_elsewhere = *notes != '\0' && !boot_is_via(call->response.source, notes);
-        const bool may_yield =
-            verdict == VERDICT_PENDING || given == NULL || *given == '\0' || was_taken;
-        *ret_is_taken =
-            verdict == VERDICT_TAKEN || (verdict != VERDICT_FREE && may_yield && is_elsewhere);
     }
-    was_taken = *ret_is_taken;
+    *ret_is_taken = was_taken = own_name_is_taken(facts);
     return true;
 }
 

@@ -1,0 +1,29 @@
+#include "cli/own_name.h"
+
+enum own_name_holder own_name_holder_of(struct boot boot, const char *notes, const char *source)
+{
+    if (*source == '\0' || boot_is_in(boot, notes)) {
+        return OWN_NAME_HOLDER_SELF;
+    }
+    if (*notes == '\0') {
+        return OWN_NAME_HOLDER_NONE;
+    }
+    return boot_is_via(source, notes) ? OWN_NAME_HOLDER_HERE : OWN_NAME_HOLDER_ELSEWHERE;
+}
+
+bool own_name_is_taken(struct own_name_facts facts)
+{
+    const bool is_elsewhere = facts.holder == OWN_NAME_HOLDER_ELSEWHERE;
+
+    switch (facts.verdict) {
+    case OWN_NAME_TAKEN:
+        return facts.holder != OWN_NAME_HOLDER_SELF;
+    case OWN_NAME_PENDING:
+        return is_elsewhere;
+    case OWN_NAME_NO_PROXY:
+        return is_elsewhere && (!facts.is_given || facts.was_taken);
+    case OWN_NAME_FREE:
+        break;
+    }
+    return false;
+}
