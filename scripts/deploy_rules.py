@@ -176,9 +176,17 @@ def names_are_those_of_the_pods():
         yield f"kubernetes.yaml: the members are to be {expected}"
 
 
+def units_wait_for_the_network():
+    """DHCP may set the host name, and a unit with ProtectHostname keeps the one with which it started."""
+    for name in "raftkvd.service", "raftkv-proxy.service":
+        for key in "Wants", "After":
+            if not re.search(rf"^{key}=.*\bnetwork-online\.target", read("deploy/" + name), re.M):
+                yield f"{name} lacks {key}=network-online.target"
+
+
 RULES = (context_has_sources_only, images_are_of_this_version, health_check_has_time, compose_comes_back,
          compose_builds_image_once, image_has_ca_certificates, health_check_finds_the_node,
-         pod_ends_in_time, probes_fit, names_are_those_of_the_pods)
+         pod_ends_in_time, probes_fit, names_are_those_of_the_pods, units_wait_for_the_network)
 
 
 def main():
