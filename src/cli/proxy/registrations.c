@@ -1,7 +1,9 @@
 #include "cli/proxy/registrations.h"
 
+#include <netinet/in.h>
 #include <sys/stat.h>
 #include <sys/utsname.h>
+#include <unistd.h>
 
 #include "base/clock.h"
 #include "base/heap.h"
@@ -11,9 +13,38 @@
 #include "cli/proxy/reconcile.h"
 #include "cli/proxy/store_json.h"
 #include "cli/reply.h"
-#include "cli/service/port_wait.h"
 
 enum { ID_SIZE_MAX = 1024, BOOT_SIZE = 128 };
+
+/* With ip_nonlocal_bind, bind() takes any address, so this asks for a route. IPv4 has none from a foreign address, and IPv6
+ * chooses the destination as the source only if the machine has it. Connecting a UDP socket sends nothing. */
+static bool has_ip(const uint8_t ip[RK_IP_SIZE])
+{
+    union {
+        struct sockaddr any;
+        struct sockaddr_in v4;
+        struct sockaddr_in6 v6;
+    } name = {.v6 = {.sin6_family = AF_INET6}};
+    socklen_t size = sizeof(name);
+
+    memcpy(&name.v6.sin6_addr, ip, RK_IP_SIZE);
+    const bool is_v4 = IN6_IS_ADDR_V4MAPPED(&name.v6.sin6_addr);
+    if (is_v4) {
+        name.v4 = (struct sockaddr_in){.sin_family = AF_INET};
+        memcpy(&name.v4.sin_addr, ip + RK_IP_SIZE - sizeof(name.v4.sin_addr),
+               sizeof(name.v4.sin_addr));
+    }
+    const int trial = socket(name.any.sa_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    if (trial < 0) {
+        return false;
+    }
+    const bool has_it =
+        is_v4 ? bind(trial, &name.any, size) == 0 && connect(trial, &name.any, size) == 0
+              : connect(trial, &name.any, size) == 0 && getsockname(trial, &name.any, &size) == 0 &&
+                    memcmp(&name.v6.sin6_addr, ip, RK_IP_SIZE) == 0;
+    (void)close(trial);
+    return has_it;
+}
 
 /* A name is not resolved, because that could block. */
 bool proxy_has_address(const char *address)
@@ -22,7 +53,7 @@ bool proxy_has_address(const char *address)
     struct utsname host;
 
     if (rk_ip_parse(address, strlen(address), ip)) {
-        return port_wait_is_here(address);
+        return has_ip(ip);
     }
     const struct rk_bytes label = {(const uint8_t *)address, (uint32_t)strcspn(address, ".")};
     (void)uname(&host); /* fails only for a bad pointer */
@@ -111,8 +142,7 @@ static bool is_own_address(const struct proxy *proxy, const char *node)
     uint8_t ip[RK_IP_SIZE];
 
     return strcmp(node, proxy->address) == 0 ||
-           (proxy->store.is_by_address && rk_ip_parse(node, strlen(node), ip) &&
-            port_wait_is_here(node));
+           (proxy->store.is_by_address && rk_ip_parse(node, strlen(node), ip) && has_ip(ip));
 }
 
 static bool changes_machine(const struct proxy *proxy, const struct proxy_request *request)

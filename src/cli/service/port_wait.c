@@ -36,7 +36,7 @@ static bool table_has(const char *path, uint64_t port)
 }
 
 /* Only an address of this machine can be bound. A name that does not resolve here is not known to be one. */
-bool port_wait_is_here(const char *address)
+static bool is_here(const char *address)
 {
     const struct addrinfo hints = {.ai_socktype = SOCK_DGRAM};
     struct addrinfo *found = NULL;
@@ -66,7 +66,7 @@ struct port_wait port_wait_begin(const struct args *args)
     seconds = is_set ? seconds : DEFAULT_S;
     const bool waits = seconds > 0 && args->port != 0 && args->checks.count == 0 &&
                        access("/proc/self/net/tcp", R_OK) == 0 &&
-                       (is_set || port_wait_is_here(args->address));
+                       (is_set || is_here(args->address));
     return (struct port_wait){.port = args->port,
                               .until_ms = waits ? rk_boottime_ms() + seconds * 1000 : 0};
 }

@@ -16,8 +16,6 @@ struct port_wait {
 
 /* Whether something listens on the port, or the system has no socket tables. */
 bool port_wait_is_open(uint64_t port);
-/* Whether the address is empty or one of this machine's. It blocks to resolve a name. */
-bool port_wait_is_here(const char *address);
 
 /* Call when the program starts. */
 struct port_wait port_wait_begin(const struct args *args);

@@ -126,6 +126,16 @@ def test_a_running_machine_is_offered_at_its_new_address_and_keeps_its_sessions(
         same(len(world.node.json("/v1/session/list")), 1)
 
 
+def test_a_machine_that_may_bind_any_address_is_offered_at_its_new_one() -> None:
+    with World() as world:
+        machine = Machine(world, 20, "state").start()
+        machine.run(shell, "echo 1 >/proc/sys/net/ipv4/ip_nonlocal_bind")
+        for name in "a", "b":
+            machine.register(name, Check=LONG_TTL)
+        machine.run(shell, "ip address flush dev eth0 && ip address add 10.0.0.21/24 dev eth0")
+        world.wait_for("a on m at 10.0.0.21", "b on m at 10.0.0.21")
+
+
 def test_checks_follow_a_move_that_another_registration_has_made_first() -> None:
     with World() as world:
         machine = Machine(world, 20, "state").start()
