@@ -423,8 +423,10 @@ bool access_may_do(struct api_access *access, const struct sm_root *root,
     if (access == NULL) {
         return true;
     }
-    const struct sm_authorizer auth = {
-        .rights = &access->token.rights, .root = root, .why = &access->why};
+    const struct sm_authorizer auth = {.rights = &access->token.rights,
+                                       .root = root,
+                                       .why = &access->why,
+                                       .node_alias = access->node_alias};
     return auth.rights->has_machine_policy ? machine_rights_authorize(&auth, command)
                                            : sm_authorize_command(&auth, command);
 }

@@ -48,11 +48,12 @@ struct api_access {
     const struct sm_root *root;         /* held until api_begin_as() returns */
     const struct jwks_fetches *fetches; /* NULL unless a login was restarted after a fetch */
 
-    const char *secret;   /* borrowed from the request; NULL if anonymous */
-    bool is_filtered;     /* the rules may hide a part of what was requested */
-    struct rk_buf why;    /* the reason for a denial; if set, overrides the response */
-    enum error_code code; /* of the denial */
-    void *prepared;       /* owned; the handler's data for its response, or NULL */
+    const char *secret;         /* borrowed from the request; NULL if anonymous */
+    bool is_filtered;           /* the rules may hide a part of what was requested */
+    struct rk_buf why;          /* the reason for a denial; if set, overrides the response */
+    enum error_code code;       /* of the denial */
+    void *prepared;             /* owned; the handler's data for its response, or NULL */
+    struct rk_bytes node_alias; /* borrowed; see access_set_node_alias() */
     /* The document (auth/source.h) that a login needs, or empty. If it is set, `wants_refresh` makes the server fetch it. */
     struct rk_buf jwks_source;
     /* The subject of the JWT that the caller logs in with, or obtained its token with. Otherwise empty. */
@@ -93,6 +94,14 @@ void access_note_prefix(struct api_access *access, enum acl_resource resource,
 bool access_may_look_up(struct api_access *access, enum acl_resource resource, struct rk_bytes id);
 /* Denies the request and returns false unless the caller may read every key with the prefix. */
 bool access_may_read_all(struct api_access *access, struct rk_bytes prefix);
+/* Call if the request may have named its node by an address. A denial then shows `alias` in place of a name that the
+ * caller may not read. */
+static inline void access_set_node_alias(struct api_access *access, struct rk_bytes alias)
+{
+    if (access != NULL) {
+        access->node_alias = alias;
+    }
+}
 /* Authorizes a command. On false the request has been denied, and the handler only has to return. */
 bool access_may_do(struct api_access *access, const struct sm_root *root,
                    const struct sm_command *command);

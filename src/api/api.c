@@ -324,6 +324,7 @@ static void access_init(struct api_access *access)
     access->is_filtered = false;
     access->code = ERROR_PERMISSION_DENIED;
     access->prepared = NULL;
+    access->node_alias = (struct rk_bytes){.size = 0};
     access->token.exists = false;
     access->subject[0] = '\0';
     rk_buf_init(&access->why, 2 * RK_TARGET_SIZE_MAX);

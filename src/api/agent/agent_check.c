@@ -133,12 +133,21 @@ void agent_other_host_hint(const struct api_call *call, const struct sm_root *ro
     }
 }
 
+static void locate(struct api_call *call, struct caller *caller, enum registry_kind kind,
+                   struct rk_bytes id)
+{
+    machine_locate(caller, call->root, kind, id);
+    if (!caller->is_own && caller->given_name != NULL) {
+        access_set_node_alias(call->access, rk_bytes_of(caller->given_name));
+    }
+}
+
 void agent_locate(struct api_call *call, struct caller *caller, enum registry_kind kind,
                   struct rk_bytes id)
 {
     struct registry_item item;
 
-    machine_locate(caller, call->root, kind, id);
+    locate(call, caller, kind, id);
     if (id.size > 0 &&
         !registry_get(&call->root->registry, kind, host_name(&caller->host), id, &item)) {
         agent_other_host_hint(call, call->root, kind, id, " ", &call->prepared_body);
@@ -172,7 +181,7 @@ void agent_machine_take(struct api_call *call, struct caller *caller,
     if (has_id && must_exist) {
         agent_locate(call, caller, kind, rk_buf_bytes(&text));
     } else if (has_id) {
-        machine_locate(caller, call->root, kind, rk_buf_bytes(&text));
+        locate(call, caller, kind, rk_buf_bytes(&text));
     }
     rk_buf_done(&text);
     machine_check_address(call, caller);

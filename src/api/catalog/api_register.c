@@ -3,6 +3,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "api/access.h"
 #include "api/answer.h"
 #include "api/body.h"
 #include "api/catalog/catalog_view.h"
@@ -336,6 +337,7 @@ static enum api_action deregister_begin(struct api_call *call, const struct node
     if (node_name_take(&body, &name, response) &&
         target_take(&body, &command.deregister, &id, response)) {
         command.deregister.node = node_alias_resolve(call->root, rk_buf_bytes(&name));
+        access_set_node_alias(call->access, rk_buf_bytes(&name));
         /* Otherwise the older command type has the same effect and needs no higher feature level. */
         if (command.deregister.kind == REGISTRY_NODE || call->access != NULL) {
             command.type = SM_COMMAND_CATALOG_DEREGISTER;
@@ -349,6 +351,7 @@ static enum api_action deregister_begin(struct api_call *call, const struct node
                          : propose(call, &command, command.deregister.node.size + id.size);
         }
     }
+    access_set_node_alias(call->access, (struct rk_bytes){.size = 0});
     rk_buf_done(&name);
     rk_buf_done(&id);
     return action;

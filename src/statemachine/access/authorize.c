@@ -5,11 +5,28 @@
 
 static const struct rk_bytes nothing = {.data = NULL, .size = 0};
 
+/* The denial must not reveal a name that the caller may not read. */
+static bool refuse_alias(const struct sm_authorizer *auth)
+{
+    (void)acl_refuse(auth->rights, ACL_NODE, auth->node_alias, ACL_WRITE, auth->why);
+    if (acl_allows(auth->rights, ACL_NODE, auth->node_alias, ACL_WRITE)) {
+        rk_buf_append_text(auth->why,
+                           ": for this address, the rule must have the name of its machine");
+    }
+    return false;
+}
+
 bool sm_authorize_name(const struct sm_authorizer *auth, enum acl_resource resource,
                        struct rk_bytes name, enum acl_level level)
 {
-    return acl_allows(auth->rights, resource, name, level) ||
-           acl_refuse(auth->rights, resource, name, level, auth->why);
+    if (acl_allows(auth->rights, resource, name, level)) {
+        return true;
+    }
+    const bool hides_name = auth->node_alias.size > 0 && resource == ACL_NODE &&
+                            level == ACL_WRITE &&
+                            !acl_allows(auth->rights, ACL_NODE, name, ACL_READ);
+    return hides_name ? refuse_alias(auth)
+                      : acl_refuse(auth->rights, resource, name, level, auth->why);
 }
 
 bool sm_authorize_found(const struct sm_authorizer *auth, enum acl_resource resource,

@@ -18,6 +18,8 @@ struct sm_authorizer {
     const struct sm_root *root;
     struct rk_buf *why; /* a denial appends the text of the 403 response */
     const struct registry_registration *registration; /* the one being authorized, or NULL */
+    struct rk_bytes
+        node_alias; /* the address by which the request has named the command's node, or empty */
 };
 
 /* Also returns false for the commands that only the cluster itself proposes. */

@@ -93,11 +93,37 @@ START_TEST(address_needs_the_rights_for_the_name)
 
     secured_expect(of_address.text, "GET catalog/node/" ADDRESS, "", 200, "null");
     secured_expect(of_address.text, "GET health/node/" ADDRESS, "", 200, "[]");
-    secured_expect(of_address.text, DEREGISTER, BY_ADDRESS, 403, "");
+    secured_expect(of_address.text, DEREGISTER, BY_ADDRESS, 403, "the name of its machine");
     secured_expect(of_name.text, "GET catalog/node/" ADDRESS, "", 200, "web");
     ck_assert_ptr_nonnull(strstr((const char *)secured.headers.data, "X-Raftkv-Readable: all"));
     secured_expect(of_name.text, DEREGISTER, BY_ADDRESS, 200, "true");
     ck_assert(!has("GET catalog/services", "web"));
+}
+END_TEST
+
+static const struct {
+    const char *request;
+    const char *body;
+} writes_by_address[] = {
+    {DEREGISTER, BY_ADDRESS},
+    {DEREGISTER, "{'Node':'" ADDRESS "','CheckID':'_raftkv_proxy'}"},
+    {"PUT agent/maintenance?enable=true&node=" ADDRESS, ""},
+    {"PUT agent/check/register?node=" ADDRESS, "{'Name':'disk','TTL':'1h'}"},
+    {"PUT agent/check/pass/_raftkv_proxy?node=" ADDRESS, ""},
+    {"PUT agent/check/deregister/_raftkv_proxy?node=" ADDRESS, ""},
+};
+
+START_TEST(refusal_has_the_name_only_for_a_token_that_may_read_it)
+{
+    const struct uuid writer = secured_token("service `web` { policy = `write` }");
+    const struct uuid reader = secured_token("node `m` { policy = `read` }");
+    const char *request = writes_by_address[_i].request;
+    const char *body = writes_by_address[_i].body;
+
+    secured_expect(NULL, request, body, 403, "");
+    ck_assert_msg(!secured_body_has("\"m\""), "%s", secured.body);
+    secured_expect(writer.text, request, body, 403, "on \"" ADDRESS "\"");
+    secured_expect(reader.text, request, body, 403, "on \"m\"");
 }
 END_TEST
 
@@ -159,6 +185,8 @@ TEST_SUITE(secured_alias)
     tcase_add_test(tcase, node_with_the_address_as_its_name_comes_first);
     tcase_add_test(tcase, address_never_stands_for_a_node_of_the_catalog_api);
     tcase_add_test(tcase, address_needs_the_rights_for_the_name);
+    tcase_add_loop_test(tcase, refusal_has_the_name_only_for_a_token_that_may_read_it, 0,
+                        sizeof(writes_by_address) / sizeof(writes_by_address[0]));
     tcase_add_test(tcase, invited_machine_may_drain_the_host_of_its_own_address);
     tcase_add_loop_test(tcase, invited_machine_may_not_drain_or_undrain_the_services_of_others, 0,
                         3);
