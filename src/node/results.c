@@ -39,6 +39,9 @@ static void apply_entries(struct node *node, struct apply_run run)
 #ifdef RK_TEST_HOOKS
         frame.body = is_command ? node_hook_command(node, frame.body) : frame.body;
 #endif
+        if (is_command) {
+            dead_machines_applying(&node->check_expiry.machines, frame.index, frame.body);
+        }
         sm_result_init(&result);
         apply_entry(&node->applier, &frame, &result);
         check_expiry_applied(&node->check_expiry, id,

@@ -154,6 +154,7 @@ static void finish_work(struct node *node)
     write_router_turn(&node->writes.router);
     node_delay_turn(node);
     check_expiry_turn(&node->check_expiry);
+    dead_machines_turn(&node->check_expiry.machines);
     node->context.unreachable_count = check_clock_unreachable_count(&node->check_expiry.clock);
     apps_turn(node);
     node_deliver_results(node);
@@ -210,6 +211,7 @@ uint64_t node_deadline_ms(struct node *node)
         monitor_deadline_ms(&node->monitor),
         expiry_deadline_ms(&node->expiry),
         check_expiry_deadline_ms(&node->check_expiry),
+        dead_machines_deadline_ms(&node->check_expiry.machines),
         health_deadline_ms(&node->health),
         initial_token_deadline_ms(&node->initial_token),
         history_upkeep_deadline_ms(&node->history_upkeep),

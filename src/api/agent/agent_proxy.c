@@ -11,10 +11,7 @@
 #include "base/equal.h"
 #include "base/le.h"
 #include "base/net/local_proxy.h"
-#include "base/time_units.h"
-#include "registry/check.h"
-
-enum { MARK_TTL_MS = 60000, MARKS_SIZE_MAX = RK_COMMAND_SIZE_MAX / 4 };
+#include "registry/mark.h"
 
 /* Returns the address of an implicit host that is not a member, and otherwise nothing. */
 static struct rk_bytes address_of(const struct registry_root *root, struct rk_bytes name)
@@ -77,21 +74,6 @@ uint64_t agent_proxy_digest(const struct registry_root *root, const struct regis
 
 /* --- taking over a name --- */
 
-/* A successor makes the host check pass again and moves the host, so even an instance with passing checks needs a mark. */
-static bool needs_mark(const struct registry_root *root, const struct registry_item *instance)
-{
-    const struct rk_bytes address = registry_text(&instance->record, REGISTRY_SERVICE_ADDRESS);
-    struct registry_walk walk;
-    uint32_t count = 0;
-
-    registry_walk_checks(&walk, root, instance->node, instance->id);
-    for (struct registry_item check; registry_walk_next(&walk, &check);) {
-        count++;
-    }
-    return count < REGISTRY_CHECKS_MAX &&
-           (address.size == 0 || rk_bytes_equal(address, address_of(root, instance->node)));
-}
-
 /* Whether the instance has no Address, and has registered from the host's current one. */
 static bool has_moved_host(const struct registry_root *root, const struct registry_item *instance)
 {
@@ -102,35 +84,23 @@ static bool has_moved_host(const struct registry_root *root, const struct regist
            instance->modify_index >= host.modify_index;
 }
 
-static void mark_id_write(struct rk_buf *id, struct rk_bytes instance)
+/* A successor makes the host check pass again and moves the host, so even an instance with passing checks needs a mark. */
+static bool is_replaced(const struct api_call *call, const struct registry_item *instance)
 {
-    rk_buf_init(id, REGISTRY_CHECK_ID_SIZE_MAX);
-    rk_buf_append_text(id, PROXY_REPLACED_CHECK);
-    rk_buf_append(id, instance.data, instance.size);
-}
+    const struct registry_root *root = &call->root->registry;
+    const struct rk_bytes address = registry_text(&instance->record, REGISTRY_SERVICE_ADDRESS);
+    const struct rk_bytes host = address_of(root, instance->node);
+    const struct rk_bytes claim =
+        rk_bytes_of(http_request_header(call->request, PROXY_CLAIM_HEADER));
 
-/* The mark is an expired TTL check, so the instance is displaced and deregistered like any other that has failed. */
-static void mark_add(struct registration *registration, struct rk_bytes instance)
-{
-    struct rk_buf id;
-    struct rk_buf record;
-    struct registry_writer writer = {.kind = REGISTRY_CHECK, .buf = &record};
-
-    mark_id_write(&id, instance);
-    rk_buf_init(&record, REGISTRY_RECORD_SIZE_MAX);
-    if (registry_put_text(&writer, REGISTRY_CHECK_NAME, REGISTRY_BYTES("Replaced machine")) &&
-        registry_put_number(&writer, REGISTRY_CHECK_STATUS, REGISTRY_CRITICAL) &&
-        registry_put_text(&writer, REGISTRY_CHECK_NOTES,
-                          REGISTRY_BYTES("The host has a new address, and this instance has not "
-                                         "registered from there.")) &&
-        registry_put_text(&writer, REGISTRY_CHECK_OUTPUT,
-                          REGISTRY_BYTES(REGISTRY_TTL_EXPIRED_TEXT)) &&
-        registry_put_text(&writer, REGISTRY_CHECK_SERVICE_ID, instance) &&
-        registry_put_number(&writer, REGISTRY_CHECK_TTL, (uint64_t)MARK_TTL_MS * NS_PER_MS)) {
-        registry_check_put(&registration->checks, rk_buf_bytes(&id), rk_buf_bytes(&record));
+    if (rk_bytes_equal_text(claim, PROXY_CLAIM_NEW)) {
+        return registry_has_mark(root, instance->node, instance->id, REGISTRY_MARK_DEAD);
     }
-    rk_buf_done(&record);
-    rk_buf_done(&id);
+    /* A machine that returns still runs its older instances, and its containers have addresses of their own. */
+    return host.size > 0 && rk_bytes_equal(claim, host) &&
+           (address.size == 0 || rk_bytes_equal(address, host)) &&
+           (http_request_header(call->request, PROXY_RETURN_HEADER) == NULL ||
+            has_moved_host(root, instance));
 }
 
 enum api_action agent_proxy_claim(struct api_call *call, struct registration *registration)
@@ -138,43 +108,67 @@ enum api_action agent_proxy_claim(struct api_call *call, struct registration *re
     const struct registry_registration options = {.has_node = true, .adds_only = true};
     const struct registry_root *root = &call->root->registry;
     const struct rk_bytes name = rk_buf_bytes(&registration->node);
-    const struct rk_bytes former =
-        rk_bytes_of(http_request_header(call->request, PROXY_CLAIM_HEADER));
+    const size_t unmarked_size = registration->checks.size;
     struct sm_command command = registration_command(registration, &options);
     struct registry_walk walk;
 
     if (api_waits_for_refresh(call)) {
         return API_READ;
     }
-    if (address_of(root, name).size == 0 || !rk_bytes_equal(address_of(root, name), former) ||
-        machine_has_proxy(call->root, name) || !propose_is_authorized(call, &command)) {
+    if (machine_has_proxy(call->root, name) || !propose_is_authorized(call, &command)) {
         return registration_propose(call, registration, &options);
     }
-    /* A machine that returns still runs its older instances, and its containers have addresses of their own. */
-    const bool is_back = http_request_header(call->request, PROXY_RETURN_HEADER) != NULL;
-    /* A token that may register this check may write the node, and so remove any instance on it. But it may lack the rules of their services. */
     registry_walk_all(&walk, root, REGISTRY_SERVICE, name);
-    for (struct registry_item instance;
-         registration->checks.size < MARKS_SIZE_MAX && registry_walk_next(&walk, &instance);) {
-        if (needs_mark(root, &instance) && (!is_back || has_moved_host(root, &instance))) {
-            mark_add(registration, instance.id);
+    for (struct registry_item instance; registration->checks.size < REGISTRY_MARKS_SIZE_MAX &&
+                                        registry_walk_next(&walk, &instance);) {
+        if (is_replaced(call, &instance)) {
+            registry_mark_put(&registration->checks, root, &instance, REGISTRY_MARK_REPLACED);
         }
     }
+    if (registration->checks.size == unmarked_size) {
+        return registration_propose(call, registration, &options);
+    }
+    /* A token that may register this check may write the node, and so remove any instance on it. But it may lack the rules of their services. */
     command = registration_command(registration, &options);
     return propose_unguarded(call, &command, sizeof(struct host) + registration->checks.size);
 }
 
-bool agent_proxy_replaces(const struct api_call *call, const struct registration *registration)
+static bool has_check(const struct registration *registration, struct rk_bytes wanted)
 {
-    struct registry_item mark;
-    struct rk_buf id;
+    struct rk_bytes rest = rk_buf_bytes(&registration->checks);
+    struct rk_bytes id;
+    struct rk_bytes record;
 
-    mark_id_write(&id, rk_buf_bytes(&registration->service_id));
-    const bool is_marked =
-        registry_get(&call->root->registry, REGISTRY_CHECK, rk_buf_bytes(&registration->node),
-                     rk_buf_bytes(&id), &mark);
-    rk_buf_done(&id);
-    return is_marked;
+    while (registry_check_next(&rest, &id, &record)) {
+        if (rk_bytes_equal(id, wanted)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool agent_proxy_replaces(const struct api_call *call, struct registration *registration)
+{
+    const struct registry_root *root = &call->root->registry;
+    const struct rk_bytes node = rk_buf_bytes(&registration->node);
+    const struct rk_bytes id = rk_buf_bytes(&registration->service_id);
+    struct registry_walk walk;
+
+    if (registry_has_mark(root, node, id, REGISTRY_MARK_REPLACED)) {
+        return true;
+    }
+    if (!registry_has_mark(root, node, id, REGISTRY_MARK_DEAD)) {
+        return false;
+    }
+    /* This may be the same machine, whose other checks of the instance must outlast the mark. */
+    registry_walk_checks(&walk, root, node, id);
+    for (struct registry_item check; registry_walk_next(&walk, &check);) {
+        if (!registry_check_is_mark(&check, REGISTRY_MARK_DEAD) &&
+            !registry_check_is_maintenance(&check) && !has_check(registration, check.id)) {
+            registration_add_check(registration, check.id, &check.record);
+        }
+    }
+    return true;
 }
 
 bool agent_proxy_move(const struct api_call *call, const struct caller *caller,

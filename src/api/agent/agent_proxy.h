@@ -18,8 +18,8 @@ uint64_t agent_proxy_digest(const struct registry_root *root, const struct regis
 /* Proposes the registration of PROXY_CHECK. An existing check is left as it is, so only one of several machines gets the name. */
 enum api_action agent_proxy_claim(struct api_call *call, struct registration *registration);
 
-/* Whether the registration replaces an instance that a claim has marked as failed. */
-bool agent_proxy_replaces(const struct api_call *call, const struct registration *registration);
+/* Whether the instance has a mark (registry/mark.h), so that the registration must replace its checks. Adds those that stay. */
+bool agent_proxy_replaces(const struct api_call *call, struct registration *registration);
 
 /* With PROXY_MOVE_HEADER, gives the checks the status that they have on the host of the caller's address, and returns true. */
 bool agent_proxy_move(const struct api_call *call, const struct caller *caller,

@@ -16,9 +16,11 @@
     "X-Raftkv-Proxy-Queue" /* the proxy can wait for an acquire with ?queue */
 /* These are only in the proxy's own requests: see api/agent/agent_proxy.h. */
 #define PROXY_COMPARE_HEADER "X-Raftkv-Compare"
-#define PROXY_CLAIM_HEADER   "X-Raftkv-Claim"  /* the address of the predecessor, or "none" */
-#define PROXY_RETURN_HEADER  "X-Raftkv-Return" /* the claim is that of a machine that had the name */
-#define PROXY_MOVE_HEADER    "X-Raftkv-Move"
+#define PROXY_CLAIM_HEADER \
+    "X-Raftkv-Claim" /* the address of the predecessor, "none", or PROXY_CLAIM_NEW */
+#define PROXY_RETURN_HEADER "X-Raftkv-Return" /* the claim is that of a machine that had the name */
+#define PROXY_MOVE_HEADER   "X-Raftkv-Move"
+#define PROXY_CLAIM_NEW     "new" /* this disk has never had the name at this address */
 
 /* Response headers. */
 #define PROXY_HOST_ADDRESS_HEADER "X-Raftkv-Host-Address" /* unless the host is a member */
@@ -35,6 +37,7 @@
 #define PROXY_CHECK "_raftkv_proxy" /* the check that exists while the machine's proxy is alive */
 /* Followed by the ID of an instance that the previous machine with the name has left behind. */
 #define PROXY_REPLACED_CHECK "_raftkv_replaced:"
+#define PROXY_DEAD_CHECK     "_raftkv_dead:" /* the same while the machine is gone, and may return */
 
 #define PROXY_UNNAMED_POLICY  "raftkv-unnamed-machine" /* its tokens may claim one name */
 #define PROXY_MACHINE_POLICY  "raftkv-machine-"        /* begins the name of one machine's policy */

@@ -177,6 +177,10 @@ static enum proxy_state absence_judge(const struct proxy_comparison *comparison,
         look_for(comparison, store, instance).evidence != EVIDENCE_LISTED) {
         return PROXY_REGISTERED; /* it returns with its instance */
     }
+    /* Another machine behind the same NAT deregisters its instance with this ID when it gets its name. */
+    if (entry->kind == PROXY_KIND_INSTANCE && store->is_by_address && store->is_address_shared) {
+        return PROXY_DUE;
+    }
     /* Maintenance that is missing although no instance was lost has been ended on purpose. But the host of a new address
      * never had it, and programs may have registered there already. */
     if (*entry->instance == '\0' && entry->doubt_until_ms != 0 &&

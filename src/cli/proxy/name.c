@@ -36,6 +36,7 @@ enum proxy_name_step proxy_name_judge(struct proxy_name *name, const char *notes
     }
     /* Only a start or a restore explains another boot at this address. Otherwise two machines that look alike would take turns. */
     if (is_fresh && strncmp(notes, place, strlen(place)) == 0) {
+        name->has_displaced = true;
         return PROXY_NAME_REMOVE;
     }
     name->taken_ms = name->taken_ms != 0 ? name->taken_ms : now_ms;
@@ -50,6 +51,7 @@ bool proxy_name_gain(struct proxy_name *name)
         name->taken_ms != 0 && name->held_ms <= name->taken_ms + SUCCESSION_MS;
 
     name->taken_ms = 0;
+    name->has_displaced = false;
     return is_successor;
 }
 
@@ -72,6 +74,20 @@ bool proxy_name_is_elsewhere(const struct proxy_addresses *addresses)
 {
     return *addresses->host != '\0' && strcmp(addresses->host, addresses->current) != 0 &&
            !addresses->is_local(addresses->host);
+}
+
+/* Only the stored address tells a machine that has rebooted from a successor with its name and address. */
+const char *proxy_name_claim(const struct proxy_name *name, const struct proxy_addresses *addresses)
+{
+    const bool was_here =
+        *addresses->stored != '\0' && (strcmp(addresses->stored, addresses->current) == 0 ||
+                                       addresses->is_local(addresses->stored));
+
+    if (proxy_name_is_elsewhere(addresses) ||
+        (!was_here && name->has_displaced && *addresses->host != '\0')) {
+        return addresses->host;
+    }
+    return was_here ? "none" : PROXY_CLAIM_NEW;
 }
 
 const char *proxy_name_former_address(const struct proxy_addresses *addresses, bool holds_name)

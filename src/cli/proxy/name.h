@@ -26,6 +26,8 @@ struct proxy_name {
     char sent[PROXY_NOTES_SIZE];
     uint64_t fresh_ms; /* of the last call with `is_fresh` */
     uint64_t taken_ms; /* since when another machine has had the name, or 0 */
+    bool
+        has_displaced; /* PROXY_NAME_REMOVE was returned, and the machine has yet to get the name */
     uint64_t held_ms;  /* when it was last seen to have it */
 };
 
@@ -53,6 +55,9 @@ enum proxy_name_owner proxy_name_owner(const struct proxy_name *name, const char
                                        const struct proxy_addresses *addresses, uint64_t now_ms);
 /* Whether the catalog has the name at another machine's address. */
 bool proxy_name_is_elsewhere(const struct proxy_addresses *addresses);
+/* Returns the value of PROXY_CLAIM_HEADER, which decides whether the host's instances are those of a predecessor. */
+const char *proxy_name_claim(const struct proxy_name *name,
+                             const struct proxy_addresses *addresses);
 /* Returns the address that the instances have, or NULL if they can keep it although it is not the current one. */
 const char *proxy_name_former_address(const struct proxy_addresses *addresses, bool holds_name);
 

@@ -14,7 +14,7 @@ void proxy_presence_init(struct proxy_presence *presence, struct proxy *proxy)
     *presence = (struct proxy_presence){.proxy = proxy, .epoch = UINT32_MAX};
 }
 
-/* `former` is the address at which the catalog has this name, if that is another machine's, and otherwise NULL. */
+/* `former` is the value of PROXY_CLAIM_HEADER. */
 static void step_send(struct proxy_presence *presence, enum proxy_name_step step,
                       const char *former, bool is_back)
 {
@@ -33,7 +33,7 @@ static void step_send(struct proxy_presence *presence, enum proxy_name_step step
         plan.body = body;
     }
     if (step == PROXY_NAME_CLAIM) {
-        plan.headers[0] = (struct http_field){PROXY_CLAIM_HEADER, former != NULL ? former : "none"};
+        plan.headers[0] = (struct http_field){PROXY_CLAIM_HEADER, former};
         plan.headers[1] = (struct http_field){is_back ? PROXY_RETURN_HEADER : NULL, "true"};
     }
     presence->is_reading = false;
@@ -101,6 +101,7 @@ static void check_judge(struct proxy_presence *presence, const struct proxy_answ
         proxy_reconcile_doubt(store, rk_wall_ms()); /* the new address is another host */
         store->was_address_undrained = false;
     }
+    store->is_address_shared = strcmp(answer->local_address, source) != 0;
     (void)snprintf(proxy->address, sizeof(proxy->address), "%s", source);
     (void)snprintf(place, sizeof(place), "%s via %s, ", answer->local_address, proxy->address);
     proxy_reconcile_follow(store, proxy->members.cluster,
@@ -116,7 +117,7 @@ static void check_judge(struct proxy_presence *presence, const struct proxy_answ
         name_use(presence, &addresses);
     } else {
         const bool is_back = !store->is_by_address && strcmp(store->source, source) == 0;
-        step_send(presence, step, proxy_name_is_elsewhere(&addresses) ? host : NULL, is_back);
+        step_send(presence, step, proxy_name_claim(&proxy->identity, &addresses), is_back);
     }
     if (store->holds_name) {
         presence->read_due_ms = now_ms + READ_MS;

@@ -81,6 +81,7 @@ struct proxy_store {
     uint32_t judged_round;
     bool is_round_outdated; /* its listings may be from before a loss, a restore or a new host */
     bool is_by_address;
+    bool is_address_shared;     /* behind NAT, where other machines may have the same host */
     bool was_address_undrained; /* in a round since the machine began to go by this address */
     /* After a loss of contact or a restore, until the name is looked up again. */
     bool is_name_doubted;

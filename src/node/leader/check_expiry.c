@@ -22,12 +22,14 @@ void check_expiry_open(struct check_expiry *expiry, struct proposals *proposals,
     expiry->time = time;
     check_timers_open(&expiry->timers);
     check_silence_open(&expiry->silence);
+    dead_machines_open(&expiry->machines, proposals);
 }
 
 void check_expiry_close(struct check_expiry *expiry)
 {
     check_timers_close(&expiry->timers);
     check_silence_close(&expiry->silence);
+    dead_machines_close(&expiry->machines);
 }
 
 /* --- one check --- */
@@ -281,6 +283,7 @@ static bool follow_changes(struct check_expiry *expiry, const struct registry_ro
         if (!registry_changes_next(&expiry->changes, root, &item)) {
             return false;
         }
+        dead_machines_follow(&expiry->machines, &item);
         if (check_needs_timer(&item) || check_timers_find(&expiry->timers, &item) != NULL) {
             const struct timed_check check = get_timed_check(expiry, &item);
             schedule(expiry, &check);

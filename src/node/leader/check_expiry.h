@@ -12,6 +12,7 @@
 
 #include "node/leader/check_silence.h"
 #include "node/leader/check_timers.h"
+#include "node/leader/dead_machines.h"
 #include "node/propose/proposals.h"
 #include "registry/changes.h"
 #include "statemachine/cluster_time.h"
@@ -34,6 +35,8 @@ struct check_expiry {
     bool has_more;                 /* the latest iteration left work undone */
     struct raft_entry_id proposed; /* the latest entry */
     uint64_t batch_until_ms;
+
+    struct dead_machines machines; /* it gets the changed checks from here */
 
     struct check_silence silence;
     uint64_t term_began_ms;  /* start of the term, measured on `clock` */

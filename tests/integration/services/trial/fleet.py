@@ -183,20 +183,27 @@ class Fleet(Model):
     def provision(self, label, proxy):
         self.machines[label] = Machine(label, label, self.raftkv, proxy == "proxy")
         self.machines[label].boot()
+        self.change(self.machines[label])
 
     def halt(self, label):
+        self.change(self.machines[label])
         self.machines[label].halt()
         for program in self.programs_of(self.machines[label]):
             if program.process:
                 self.crash(label, program.port)
 
-    def boot(self, label, how):
-        """The machine is the `same`, has `moved` to another address, or was also `replaced` with its disk."""
+    def boot(self, label, how, buried=None):
+        """The machine is the `same`, has `moved` to another address, or was also `replaced` with its disk.
+        A `twin` has a new disk and the old address."""
         machine = self.machines[label]
-        if how != "same":
+        buried = self.buriable(machine, True) if buried is None else buried
+        self.change(machine)
+        if how == "twin":
+            self.address_reused(machine, buried)
+        elif how != "same":
             machine.address = next(ADDRESSES)
             self.moved(machine)
-        if how == "replaced":
+        if how in ("replaced", "twin"):
             shutil.rmtree(machine.disk)
             machine.disk.mkdir()
             self.wiped(machine)
@@ -207,8 +214,28 @@ class Fleet(Model):
                 self.redeploy(label, program.port)
 
     def reboot(self, label, how):
+        buried = self.buriable(self.machines[label], True)
         self.play("halt", label)
-        self.boot(label, how)
+        self.boot(label, how, buried)
+
+    def reuse(self, label, new, proxy, services):
+        """A machine with another name gets the address, and runs the `same` services or `other` ones on the
+        ports of the old machine. That loses its power first, if it still has any."""
+        old = self.machines[label]
+        buried = self.buriable(old, proxy != "plain")
+        if old.is_on:
+            self.play("halt", label)
+        self.change(old)
+        del self.machines[label]
+        self.address_reused(old, buried)
+        machine = self.machines[new] = Machine(new, new, self.raftkv, proxy == "proxy")
+        machine.address, self.changed[machine] = old.address, self.burst
+        machine.boot()
+        for program in self.programs_of(old):
+            kind = program.kind if services == "same" else "api" if program.kind == "web" else "web"
+            # An ID that the host of the address has would stay there, with its drain.
+            self.deploy(new, program.port, kind, program.way, program.check,
+                        program.ids if old.has_proxy and not program.is_foreign else "new")
 
     def clone(self, label, new):
         """Boots a copy of the disk. Only a proxy keeps two machines with one name apart."""
@@ -229,6 +256,7 @@ class Fleet(Model):
 
     def move(self, label):
         machine = self.machines[label]
+        self.change(machine)
         machine.disconnect()
         machine.address = next(ADDRESSES)
         machine.configure()
@@ -242,12 +270,14 @@ class Fleet(Model):
                 each.is_stored, each.is_lost = False, each.is_lost or each.is_returning
 
     def cut(self, label):
+        self.change(self.machines[label])
         self.machines[label].disconnect()
         if self.booted.get(self.machines[label]) == self.burst:
             self.interrupted.add(self.machines[label])
 
     def reconnect(self, label):
         """A machine that returns still writes to the host of its name, which a clone may have taken."""
+        self.change(self.machines[label])
         self.machines[label].connect()
         if self.machines[label] in self.interrupted:  # it has yet to take over its name
             self.interrupted.remove(self.machines[label])

@@ -59,6 +59,8 @@ class Instance:
     is_returning: bool = False  # a restore has changed it, and its machine has yet to repair that
     has_responded: bool = False  # its host has been up for long enough to arm the host check
     unwatched: tuple = ()  # former addresses whose hosts no check had reached when its machine left them
+    is_succeeded: bool = False  # another machine has got its address
+    buried: int = 0  # the burst in which that happened, if the cluster can tell that the machine is another
 
     def __str__(self):
         program = self.program
@@ -74,6 +76,7 @@ class Model:
         self.booted = {}  # the burst of each machine's last boot from a used disk
         self.unrepaired = set()  # the keys of drains that a restore has undone, until a proxy has had time
         self.interrupted = set()  # machines that were cut off in the burst of that boot, and still are
+        self.changed = {}  # the last burst in which each machine gained or lost its address or its contact
 
     def current(self, program):
         return [each for each in self.instances if each.program is program][-len(SERVICES[program.kind]):]
@@ -108,6 +111,8 @@ class Model:
         program = instance.program
         if program.is_wrapped:  # its TTL expires
             return True
+        if instance.is_succeeded:
+            return instance.buried > 0
         if program.check != "none":  # unless a successor responds to the check
             return program.process is None
         return not program.machine.is_on and not program.is_foreign and instance.has_responded
@@ -135,6 +140,28 @@ class Model:
                 old.is_registered, old.edited = False, self.burst
         self.instances += new
         return new
+
+    def change(self, machine):
+        """A successor that is interrupted may not have shown itself in time."""
+        self.changed[machine] = self.burst
+        for each in self.instances:
+            if each.buried == self.burst and each.addresses[-1] == machine.address:
+                each.buried = 0
+
+    def buriable(self, machine, successor_has_proxy):
+        """Returns the instances that must stay out if a new machine gets the address now. The cluster knows
+        of the death if the host check has had time to fail, or else from the successor's proxy."""
+        if (not machine.has_proxy or self.shares_name(machine) or self.changed.get(machine) == self.burst
+                or (machine.is_online and not successor_has_proxy)):
+            return []
+        return [each for each in self.on(machine) if each.has_responded and each.touched < self.burst
+                and not each.program.is_foreign and not each.is_lost and not each.is_succeeded]
+
+    def address_reused(self, machine, buried):
+        for each in self.on(machine):
+            each.is_succeeded |= not (each.program.is_foreign and machine.label in self.machines)
+            each.buried = self.burst if each in buried else each.buried
+        self.touch(self.on(machine))
 
     def moved(self, machine):
         for each in self.on(machine):
@@ -167,7 +194,10 @@ class Model:
         # A proxy forgets an instance's drain with the instance, and needs a comparison to learn it again.
         stored = {(each.host, id) for each in self.instances for id in (each.id, None)
                   if each.is_stored and each.is_running and (id is None or each.edited < self.burst)}
+        self.changed = dict.fromkeys(self.machines.values(), self.burst)
         for each in self.instances:
+            if each.buried >= burst:  # the backup does not know of the successor
+                each.buried = 0
             if each.edited >= burst:
                 is_repaired = each.is_stored or (each.program.is_wrapped and each.is_running)
                 each.is_lost |= not is_repaired

@@ -20,9 +20,10 @@ from network import Members, router_start
 
 WEIGHTS = {"provision": 4, "deploy": 10, "redeploy": 6, "crash": 4, "stop": 2, "deregister": 1, "drain": 4,
            "promote": 3, "delegate": 2, "leave": 8, "halt": 2, "boot": 3, "reboot": 3, "clone": 3, "move": 3,
-           "cut": 2, "reconnect": 6, "reset": 1, "elect": 2, "restore": 2}
+           "cut": 2, "reconnect": 6, "reset": 1, "elect": 2, "restore": 2, "reuse": 4}
 MACHINES_MAX, PROGRAMS_MAX = 6, 4  # that are on, and on each machine
-CHECKS, PROXIES, BOOTS = ("http", "tcp", "none"), ("proxy", "plain"), ("same", "same", "moved", "replaced")
+CHECKS, PROXIES = ("http", "tcp", "none"), ("proxy", "plain")
+BOOTS = "same", "same", "moved", "replaced", "twin"
 WAYS = "curl", "curl-address", "register", "run", "run-direct"
 # Nothing outlives a trial, because it has its own process namespace.
 ISOLATE = "setpriv --pdeathsig KILL unshare --net --uts --pid --kill-child --mount-proc".split()
@@ -43,6 +44,9 @@ def possible_events(fleet, number):
             yield "cut" if machine.is_online else "reconnect", label
         elif has_room:
             yield "boot", label, BOOTS
+        if (machine.is_on or has_room) and fleet.programs_of(machine) and not fleet.shares_name(machine):
+            reuse = "reuse", label, [f"m{number}"], PROXIES, ["same", "other"]
+            yield from [reuse] * (1 if machine.is_on else 4)
         if not machine.is_online:
             continue
         yield from [("move", label), ("reset", label)]

@@ -155,8 +155,33 @@ START_TEST(instances_follow_the_machine_and_its_host_is_moved_back)
 }
 END_TEST
 
+START_TEST(claim_tells_a_successor_from_a_machine_that_returns)
+{
+    static const struct {
+        struct proxy_addresses addresses;
+        const char *notes; /* at the start of the proxy */
+        const char *claim;
+    } cases[] = {
+        {{"10.0.0.1", "10.0.0.1", "10.0.0.1", is_local}, "", "none"},
+        {{"10.0.0.1", "10.0.0.1", "10.0.0.1", is_local}, HERE "boot b.", "none"},
+        {{"10.0.0.2", "10.0.0.1", "10.0.0.2", is_local}, "", "none"}, /* a second address */
+        {{"", "10.0.0.1", "10.0.0.1", is_local}, "", "new"},
+        {{"192.0.2.1", "10.0.0.1", "10.0.0.1", is_local}, "", "new"}, /* from an image */
+        {{"", "10.0.0.1", "10.0.0.1", is_local}, HERE "boot b.", "10.0.0.1"},
+        {{"", "10.0.0.1", "192.0.2.1", is_local}, "", "192.0.2.1"},
+    };
+
+    for (size_t i = 0; i < RK_COUNT_OF(cases); i++) {
+        struct proxy_name name = name_new();
+        (void)proxy_name_judge(&name, cases[i].notes, HERE, true, 1);
+        ck_assert_str_eq(proxy_name_claim(&name, &cases[i].addresses), cases[i].claim);
+    }
+}
+END_TEST
+
 TEST_SUITE(proxy_name)
 {
+    tcase_add_test(tcase, claim_tells_a_successor_from_a_machine_that_returns);
     tcase_add_test(tcase, instances_follow_the_machine_and_its_host_is_moved_back);
     tcase_add_test(tcase, starting_proxy_tells_its_own_check_from_others);
     tcase_add_test(tcase, inode_decides_without_a_cookie);

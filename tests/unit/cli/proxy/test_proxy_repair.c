@@ -447,6 +447,9 @@ START_TEST(registrations_follow_the_name_and_only_a_successor_inherits_its_maint
     client_register(0);
     proxy_reconcile_name_lost(&w.store, w.now_ms);
     ck_assert_str_eq(rounds(2), "+0 ");
+    w.store.is_address_shared = true;
+    w.catalog[0].version = 0; /* another machine behind the NAT has removed its own */
+    ck_assert_str_eq(rounds(2), "+0 ");
     client_register(1);
     client_drain("1", true, "");
     ck_assert_str_eq(rounds(1), "");

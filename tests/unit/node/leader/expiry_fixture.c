@@ -53,9 +53,10 @@ void apply(const struct sm_command *command)
     struct rk_buf bytes;
 
     catch_up();
-    (void)sm_do(harness.sm, ++harness.index, command);
     rk_buf_init(&bytes, RK_COMMAND_SIZE_MAX);
     sm_command_encode(command, &bytes);
+    dead_machines_applying(&expiry.machines, ++harness.index, rk_buf_bytes(&bytes));
+    (void)sm_do(harness.sm, harness.index, command);
     note_applied(context.view.hard_state.term, harness.index, rk_buf_bytes(&bytes));
     rk_buf_done(&bytes);
 }
@@ -75,6 +76,9 @@ void turn(void)
         catch_up();
         context.last_applied = harness.index;
         check_expiry_turn(&expiry);
+        if (entry.size == 0) {
+            dead_machines_turn(&expiry.machines);
+        }
         is_due = check_expiry_deadline_ms(&expiry) <= context.now_ms;
         if (is_committing && entry.size > 0) {
             commit();

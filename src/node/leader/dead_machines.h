@@ -1,0 +1,38 @@
+/* dead_machines.h -- marks the instances of a machine with a named proxy once it has died, and removes the marks when a proxy
+ * has its name again. See "Dead machines" in docs/internals/proxy.md.
+ *
+ * A machine has died if its proxy's check has expired, and then its host check has failed or another machine's proxy has its
+ * address. The expired check is deleted, so every member remembers it for the case that it becomes the leader.
+ *
+ * Thread: the node thread. */
+#ifndef RK_NODE_LEADER_DEAD_MACHINES_H
+#define RK_NODE_LEADER_DEAD_MACHINES_H
+
+#include "node/propose/proposals.h"
+#include "omap/omap.h"
+#include "registry/read.h"
+
+struct dead_machines {
+    struct proposals *proposals; /* borrowed */
+    struct omap_heap heap;
+    struct omap lost; /* by host: the notes of the expired check, and the index of its removal */
+    uint32_t lost_count;
+    struct omap due;               /* on the leader, the hosts that may need an entry */
+    struct raft_entry_id proposed; /* the latest entry */
+    uint64_t retry_ms;
+};
+
+void dead_machines_open(struct dead_machines *machines, struct proposals *proposals);
+void dead_machines_close(struct dead_machines *machines);
+
+/* Must be called on every member before it applies the command of the entry `index`. */
+void dead_machines_applying(struct dead_machines *machines, raft_index index,
+                            struct rk_bytes command);
+
+/* On the leader: takes each check that has changed, and all checks at the start of a term. */
+void dead_machines_follow(struct dead_machines *machines, const struct registry_item *check);
+
+void dead_machines_turn(struct dead_machines *machines);
+uint64_t dead_machines_deadline_ms(const struct dead_machines *machines); /* UINT64_MAX: none */
+
+#endif

@@ -1,0 +1,81 @@
+#include "registry/mark.h"
+
+#include "base/net/local_proxy.h"
+#include "base/time_units.h"
+#include "registry/registry.h"
+
+enum { MARK_TTL_MS = 60000 };
+
+static const struct {
+    const char *prefix; /* of the ID, which ends with that of the instance */
+    const char *name;
+    const char *notes;
+} marks[] = {
+    [REGISTRY_MARK_DEAD] = {PROXY_DEAD_CHECK, "Dead machine",
+                            "The machine is gone. This instance returns when the machine's proxy "
+                            "has contact again, or when it is registered again."},
+    [REGISTRY_MARK_REPLACED] = {PROXY_REPLACED_CHECK, "Replaced machine",
+                                "The host has another address or is another machine, and this "
+                                "instance has not registered from there."},
+};
+
+static void id_write(struct rk_buf *id, struct rk_bytes instance, enum registry_mark mark)
+{
+    rk_buf_init(id, REGISTRY_CHECK_ID_SIZE_MAX);
+    rk_buf_append_text(id, marks[mark].prefix);
+    rk_buf_append(id, instance.data, instance.size);
+}
+
+bool registry_check_is_mark(const struct registry_item *check, enum registry_mark mark)
+{
+    return rk_bytes_has_prefix(check->id, rk_bytes_of(marks[mark].prefix));
+}
+
+bool registry_has_mark(const struct registry_root *root, struct rk_bytes node,
+                       struct rk_bytes instance, enum registry_mark mark)
+{
+    struct registry_item check;
+    struct rk_buf id;
+
+    id_write(&id, instance, mark);
+    const bool is_marked = registry_get(root, REGISTRY_CHECK, node, rk_buf_bytes(&id), &check);
+    rk_buf_done(&id);
+    return is_marked;
+}
+
+static bool has_room(const struct registry_root *root, const struct registry_item *instance)
+{
+    struct registry_walk walk;
+    uint32_t count = 0;
+
+    registry_walk_checks(&walk, root, instance->node, instance->id);
+    for (struct registry_item check; registry_walk_next(&walk, &check);) {
+        count++;
+    }
+    return count < REGISTRY_CHECKS_MAX;
+}
+
+void registry_mark_put(struct rk_buf *checks, const struct registry_root *root,
+                       const struct registry_item *instance, enum registry_mark mark)
+{
+    struct rk_buf id;
+    struct rk_buf record;
+    struct registry_writer writer = {.kind = REGISTRY_CHECK, .buf = &record};
+
+    if (!has_room(root, instance) || registry_has_mark(root, instance->node, instance->id, mark)) {
+        return;
+    }
+    id_write(&id, instance->id, mark);
+    rk_buf_init(&record, REGISTRY_RECORD_SIZE_MAX);
+    if (registry_put_text(&writer, REGISTRY_CHECK_NAME, rk_bytes_of(marks[mark].name)) &&
+        registry_put_number(&writer, REGISTRY_CHECK_STATUS, REGISTRY_CRITICAL) &&
+        registry_put_text(&writer, REGISTRY_CHECK_NOTES, rk_bytes_of(marks[mark].notes)) &&
+        registry_put_text(&writer, REGISTRY_CHECK_OUTPUT,
+                          REGISTRY_BYTES(REGISTRY_TTL_EXPIRED_TEXT)) &&
+        registry_put_text(&writer, REGISTRY_CHECK_SERVICE_ID, instance->id) &&
+        registry_put_number(&writer, REGISTRY_CHECK_TTL, (uint64_t)MARK_TTL_MS * NS_PER_MS)) {
+        registry_check_put(checks, rk_buf_bytes(&id), rk_buf_bytes(&record));
+    }
+    rk_buf_done(&record);
+    rk_buf_done(&id);
+}

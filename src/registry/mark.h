@@ -1,0 +1,28 @@
+/* mark.h -- critical checks that keep the instances of a machine that is gone out of lookups.
+ *
+ * Whatever gets the machine's address would otherwise make their checks pass again. A mark is an expired TTL check, so its
+ * instance is displaced and deregistered like any other that has failed. Registering the instance again removes the mark.
+ *
+ * Thread: any thread that holds the root. */
+#ifndef RK_REGISTRY_MARK_H
+#define RK_REGISTRY_MARK_H
+
+#include "registry/check.h"
+
+enum registry_mark {
+    REGISTRY_MARK_DEAD,     /* the machine may still return, and then the leader removes the mark */
+    REGISTRY_MARK_REPLACED, /* another machine has its name */
+};
+
+/* A registration takes further marks while its checks are smaller than this. */
+enum { REGISTRY_MARKS_SIZE_MAX = 256 * 1024 };
+
+bool registry_check_is_mark(const struct registry_item *check, enum registry_mark mark);
+bool registry_has_mark(const struct registry_root *root, struct rk_bytes node,
+                       struct rk_bytes instance, enum registry_mark mark);
+
+/* Appends the mark to the `checks` of a registration, unless the instance has it or has no room for another check. */
+void registry_mark_put(struct rk_buf *checks, const struct registry_root *root,
+                       const struct registry_item *instance, enum registry_mark mark);
+
+#endif

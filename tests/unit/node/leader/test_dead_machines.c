@@ -1,0 +1,226 @@
+/* Once a machine with a named proxy has died, an answer at its address does not bring its instances back. */
+#include "base/net/local_proxy.h"
+#include "node/propose/feature_level.h"
+#include "unit/node/leader/expiry_fixture.h"
+
+#define HERE    "10.1.1.7 via 10.1.1.7, "
+#define NAT     "172.17.0.2 via 10.1.1.7, "
+#define PROBED  "\"Status\":\"passing\",\"TCP\":\"localhost:80\",\"Interval\":\"1s\""
+#define PASSING "/v1/health/service/web?passing"
+
+static enum feature_support support;
+
+/* NOLINTBEGIN(bugprone-reserved-identifier): the linker defines this name */
+enum feature_support __wrap_feature_support(const struct node_context *of,
+                                            const struct node_peers *peers, uint32_t level);
+/* NOLINTEND(bugprone-reserved-identifier) */
+
+enum feature_support __wrap_feature_support(const struct node_context *of,
+                                            const struct node_peers *peers, uint32_t level)
+{
+    (void)of, (void)peers, (void)level;
+    return support;
+}
+
+static void claim(const char *node, const char *notes, const char *value)
+{
+    const struct http_field headers[] = {{PROXY_CLAIM_HEADER, value}};
+    char target[64];
+    char body[256];
+
+    (void)snprintf(target, sizeof(target), "/v1/agent/check/register?node=%s", node);
+    (void)snprintf(body, sizeof(body),
+                   "{\"ID\":\"" PROXY_CHECK "\",\"Name\":\"p\",\"Notes\":\"%s\"," TTL("87600h") "}",
+                   notes);
+    harness.headers = headers;
+    harness.headers_count = 1;
+    ck_assert_uint_eq(put(target, body)->status, 200);
+    harness.headers_count = 0;
+    turn();
+}
+
+/* Host "h" gets a probed instance, one without a check, and one with a long TTL. */
+static void machine_start(const char *notes)
+{
+    static const uint8_t address[] = {[10] = 0xff, 0xff, 10, 1, 1, 7};
+
+    support = FEATURE_SUPPORTED;
+    memcpy(harness.peer, address, sizeof(address));
+    claim("h", notes, PROXY_CLAIM_NEW);
+    enroll("a", PROBED);
+    ck_assert_uint_eq(put("/v1/agent/service/register?node=h", "{\"Name\":\"web\"}")->status, 200);
+    enroll("c", TTL("1h"));
+    turn();
+}
+
+static void host_report(enum registry_status status)
+{
+    check_report(REGISTRY_HOST_CHECK, status, "");
+    turn();
+}
+
+static void machine_dies_and_its_address_answers(void)
+{
+    pass_ms(2 * PROXY_CHECK_TTL_MS + 1000);
+    host_report(REGISTRY_CRITICAL);
+    host_report(REGISTRY_PASSING);
+}
+
+static uint32_t offered(void)
+{
+    return count_in(PASSING, "\"Service\":\"web\"");
+}
+
+START_TEST(instances_return_only_with_their_machine)
+{
+    machine_start(HERE "boot a.");
+    for (int round = 0; round < 2; round++) {
+        machine_dies_and_its_address_answers();
+        ck_assert_uint_eq(offered(), 0);
+        claim("h", HERE "boot b.", "none");
+        ck_assert_uint_eq(offered(), 3);
+        ck_assert(!shows(PROXY_DEAD_CHECK));
+    }
+}
+END_TEST
+
+START_TEST(successor_revives_none_even_after_its_own_reboot)
+{
+    machine_start(HERE "boot a.");
+    machine_dies_and_its_address_answers();
+    claim("h", HERE "boot b.", PROXY_CLAIM_NEW);
+    ck_assert_uint_eq(offered(), 0);
+    enroll("d", PROBED);
+    machine_dies_and_its_address_answers();
+    ck_assert_uint_eq(offered(), 0);
+    claim("h", HERE "boot c.", "none");
+    ck_assert(offered() == 1 && get_has(PASSING, "\"ID\":\"d\""));
+}
+END_TEST
+
+START_TEST(registration_revives_one_instance_and_keeps_its_other_checks)
+{
+    machine_start(HERE "boot a.");
+    ck_assert_uint_eq(put("/v1/agent/check/register?node=h",
+                          "{\"Name\":\"extra\",\"ServiceID\":\"a\"," PROBED "}")
+                          ->status,
+                      200);
+    machine_dies_and_its_address_answers();
+    enroll("a", PROBED);
+    begin_term();
+    ck_assert(offered() == 1 && get_has(PASSING, "\"CheckID\":\"extra\""));
+    host_report(REGISTRY_CRITICAL); /* it has no proxy now */
+    host_report(REGISTRY_PASSING);
+    ck_assert_uint_eq(offered(), 1);
+}
+END_TEST
+
+START_TEST(stopped_proxy_takes_nothing_out_until_its_machine_dies)
+{
+    machine_start(HERE "boot a.");
+    pass_ms(600000);
+    begin_term();
+    ck_assert(offered() == 3 && !shows(PROXY_CHECK));
+    enroll("later", PROBED); /* no proxy has stood for this one */
+    machine_dies_and_its_address_answers();
+    ck_assert(offered() == 1 && get_has(PASSING, "\"ID\":\"later\""));
+}
+END_TEST
+
+START_TEST(first_proxy_of_a_machine_leaves_its_instances_alone)
+{
+    machine_start(HERE "boot a.");
+    pass_ms(60000);
+    claim("h", HERE "boot a.", PROXY_CLAIM_NEW);
+    ck_assert_uint_eq(offered(), 3);
+}
+END_TEST
+
+START_TEST(only_another_boot_at_the_same_address_is_a_successor)
+{
+    static const struct {
+        const char *old;
+        const char *other;
+        uint32_t offered;
+    } cases[] = {
+        {HERE "boot a.", HERE "boot b.", 0},
+        {HERE "boot a. cookie 1.", HERE "boot a. cookie 2.", 0},
+        {HERE "boot a.", HERE "boot a.", 3},           /* the machine was renamed */
+        {HERE "boot a.", HERE "boot a. cookie 2.", 3}, /* and upgraded */
+        {NAT "boot a.", NAT "boot b.", 3},
+        {HERE "boot a.", NAT "boot b.", 3}, /* a container of the machine */
+        {NAT "boot a.", HERE "boot b.", 3},
+    };
+
+    machine_start(cases[_i / 2].old);
+    pass_ms(_i % 2 == 0 ? 5000 : 20000); /* before or after the old check expires */
+    claim("other", cases[_i / 2].other, PROXY_CLAIM_NEW);
+    ck_assert_uint_eq(offered(), _i % 2 == 0 ? 3 : cases[_i / 2].offered);
+    pass_ms(10000);
+    ck_assert_uint_eq(offered(), cases[_i / 2].offered);
+}
+END_TEST
+
+START_TEST(next_leader_finishes_what_the_log_has_refused)
+{
+    machine_start(HERE "boot a.");
+    pass_ms(20000);
+    is_refusing = true;
+    host_report(REGISTRY_CRITICAL);
+    is_refusing = false;
+    begin_term();
+    pass_ms(1000);
+    host_report(REGISTRY_PASSING);
+    ck_assert_uint_eq(offered(), 0);
+}
+END_TEST
+
+START_TEST(older_members_get_no_marks)
+{
+    machine_start(HERE "boot a.");
+    support = _i == 0 ? FEATURE_UNSUPPORTED : FEATURE_UNCONFIRMED;
+    machine_dies_and_its_address_answers();
+    ck_assert_uint_eq(offered(), _i == 0 ? 3 : 0);
+}
+END_TEST
+
+START_TEST(expired_instance_returns_with_its_own_update)
+{
+    machine_start(HERE "boot a.");
+    enroll("run", TTL("10s"));
+    machine_dies_and_its_address_answers();
+    ck_assert(update_ttl("run", REGISTRY_PASSING, ""));
+    ck_assert(offered() == 1 && get_has(PASSING, "\"ID\":\"run\""));
+}
+END_TEST
+
+START_TEST(many_instances_take_several_entries)
+{
+    char id[200];
+
+    machine_start(HERE "boot a.");
+    for (int i = 0; i < 600; i++) {
+        (void)snprintf(id, sizeof(id), "{\"Name\":\"web\",\"ID\":\"%0160d\"}", i);
+        quick_assert(put("/v1/agent/service/register?node=h", id)->status == 200);
+    }
+    machine_dies_and_its_address_answers();
+    ck_assert_uint_eq(offered(), 0);
+    claim("h", HERE "boot a.", "none");
+    ck_assert_uint_eq(offered(), 603);
+}
+END_TEST
+
+TEST_SUITE(dead_machines)
+{
+    tcase_add_checked_fixture(tcase, setup, teardown);
+    tcase_add_test(tcase, instances_return_only_with_their_machine);
+    tcase_add_test(tcase, successor_revives_none_even_after_its_own_reboot);
+    tcase_add_test(tcase, registration_revives_one_instance_and_keeps_its_other_checks);
+    tcase_add_test(tcase, stopped_proxy_takes_nothing_out_until_its_machine_dies);
+    tcase_add_test(tcase, first_proxy_of_a_machine_leaves_its_instances_alone);
+    tcase_add_loop_test(tcase, only_another_boot_at_the_same_address_is_a_successor, 0, 14);
+    tcase_add_test(tcase, next_leader_finishes_what_the_log_has_refused);
+    tcase_add_loop_test(tcase, older_members_get_no_marks, 0, 2);
+    tcase_add_test(tcase, expired_instance_returns_with_its_own_update);
+    tcase_add_test(tcase, many_instances_take_several_entries);
+}
