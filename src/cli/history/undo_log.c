@@ -282,7 +282,7 @@ void undo_log_finish(struct undo_log *log, FILE *out)
                  (unsigned long long)log->in_doubt);
     }
     if (log->written + log->in_doubt > 0 && log->command.to_index > 0 &&
-        !(log->has_no_history && log->lacks_changes)) {
+        (is_interrupted || !log->omits_revert) && !(log->has_no_history && log->lacks_changes)) {
         revert_report(log, is_interrupted ? NULL : out);
     }
     if (log->abort_pipe[0] != 0) {

@@ -282,8 +282,7 @@ def doubtful_files_are_named() -> None:
     starts = (".env.production: skipped", "a.env:2: warning: ${NAME}", "b.toml: stored as one key",
               "c.env.prod: stored as one key", "d.yml:2: warning: the key has an empty component",
               "e.yml: the file defines no keys", "g.json: warning: with --expand, the file is not validated")
-    warnings = done.stderr.split("raftkv: kv sync: to undo")[0]
-    for line, start in zip(warnings.splitlines(), starts, strict=True):
+    for line, start in zip(done.stderr.splitlines(), starts, strict=True):
         assert line.startswith("raftkv: kv sync: conf/" + start), line
 
 
