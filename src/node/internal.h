@@ -42,6 +42,7 @@
 #include "node/request/writes.h"
 #include "node/snapshot/snapshots.h"
 #include "node/sockets.h"
+#include "node/status/outages.h"
 #include "node/status/status.h"
 
 /* What the main thread knows about the clients of a stopping node. */
@@ -67,6 +68,7 @@ struct node {
     struct node_applier applier;
 
     struct node_status status; /* read by other threads */
+    struct outages outages;
     struct proposals proposals;
 
     struct node_expiry expiry;

@@ -48,6 +48,9 @@ static void apply_entries(struct node *node, struct apply_run run)
                              is_command && result.accepted ? frame.body
                                                            : (struct rk_bytes){.size = 0});
         snapshots_applied(&node->snaps, &frame);
+        if (is_command) {
+            outages_applied(&node->outages, context->sm, id.index, node->status.log_end_at_start);
+        }
         digests_applied(&node->check.digests, context->sm, id.index);
         outcomes_applied(&node->proposals.outcomes, id, run.began_us, &result);
         sm_result_done(&result);

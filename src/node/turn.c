@@ -157,6 +157,8 @@ static void finish_work(struct node *node)
     dead_machines_turn(&node->check_expiry.machines);
     node->context.unreachable_count = check_clock_unreachable_count(&node->check_expiry.clock);
     apps_turn(node);
+    context->is_turn_due |=
+        outages_turn(&node->outages, context->sm, node->status.log_end_at_start, context->now_ms);
     node_deliver_results(node);
     context->is_turn_due |= blocking_queries_turn(&node->blocking_queries);
 }

@@ -31,6 +31,7 @@ struct node *node_new(const struct node_start_options *start)
     node->monitor.consensus = &node->consensus;
     node->give_way.consensus = &node->consensus;
     node->applier = (struct node_applier){.consensus = &node->consensus, .board = start->board};
+    outages_open(&node->outages);
     proposals_open(&node->proposals, &node->consensus);
     node->expiry = (struct node_expiry){.proposals = &node->proposals, .time = &node->log.time};
     node->health.proposals = &node->proposals;
@@ -71,6 +72,7 @@ void node_delete(struct node *node)
     receiver_close(&node->receiver);
     consensus_close(&node->consensus);
     replica_check_close(&node->check);
+    outages_close(&node->outages);
     status_close(&node->status);
     transport_close(&node->transport);
     tail_done(&node->log.tail);

@@ -35,10 +35,8 @@ static struct rk_bytes after(struct rk_bytes text, const char *mark)
 }
 
 /* Only the beginning of the result counts, because the rest can quote the service's own text. */
-static enum registry_cause cause_of(struct rk_bytes output)
+static enum registry_cause cause_of(struct rk_bytes result)
 {
-    const struct rk_bytes result = after(output, REGISTRY_RESULT_TEXT);
-
     if (begins_with(result, "503") || begins_with(result, REGISTRY_SERVING_TEXT "NOT_SERVING")) {
         return REGISTRY_CAUSE_STANDBY;
     }
@@ -83,10 +81,33 @@ static uint16_t port_of(struct rk_bytes output)
     return (uint16_t)port;
 }
 
+static uint16_t http_status_of(struct rk_bytes result)
+{
+    uint32_t status = 0;
+
+    for (uint32_t i = 0; i < 3; i++) {
+        if (i >= result.size || result.data[i] < '0' || result.data[i] > '9') {
+            return 0;
+        }
+        status = status * 10 + (uint32_t)(result.data[i] - '0');
+    }
+    /* A forbidden target begins with its address. */
+    return result.size == 3 || result.data[3] == ' ' ? (uint16_t)status : 0;
+}
+
 struct registry_output registry_output_read(struct rk_bytes output)
 {
+    const struct rk_bytes result = after(output, REGISTRY_RESULT_TEXT);
+
     return (struct registry_output){
-        .cause = cause_of(output),
+        .cause = cause_of(result),
+        .is_of_probe = begins_with(output, "HTTP ") || begins_with(output, "TCP") ||
+                       begins_with(output, "gRPC "),
+        .has_timed_out =
+            begins_with(result, "timeout: ") || begins_with(result, "connection timed out"),
+        .has_status = http_status_of(result) != 0 || begins_with(result, REGISTRY_SERVING_TEXT) ||
+                      begins_with(result, "rpc error: "),
+        .http_status = http_status_of(result),
         .is_silent = is_silent(output),
         .mentions_expiry = text_contains(output, REGISTRY_TTL_EXPIRED_TEXT),
         .has_answered = text_contains(output, PORT_TEXT),

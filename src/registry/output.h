@@ -44,6 +44,11 @@ struct registry_output {
     /* HTTP, TCP and gRPC checks */
     enum registry_cause cause;
     bool is_silent; /* the probe got no response from the machine */
+    /* For the log only */
+    bool is_of_probe; /* the output begins as the prober's do */
+    bool has_timed_out;
+    bool has_status;      /* the result is an HTTP or a gRPC status */
+    uint16_t http_status; /* or 0 */
     /* Other checks. Unlike the kind, this is also true for an alias check that quotes an expired one. */
     bool mentions_expiry;
     /* A host's serfHealth */

@@ -53,7 +53,10 @@ struct omap *sm_map(struct sm *sm, uint32_t i)
 static void instance_left(void *owner, const struct registry_item *instance)
 {
     struct sm *sm = owner;
+    const struct rk_bytes service = registry_text(&instance->record, REGISTRY_SERVICE_NAME);
 
+    rk_buf_append(&sm->losses.services, service.data, service.size);
+    rk_buf_append_byte(&sm->losses.services, 0);
     sm_apps_remove_report(&sm->apps, instance->node, instance->id);
     sm_incarnation_leave(&sm->apps, instance->node, instance->id);
 }
@@ -72,6 +75,8 @@ struct sm *sm_new(void)
     sm_history_init(&sm->history, &sm->heap);
     sm_versions_init(&sm->versions);
     sm_apps_init(&sm->apps, &sm->registry);
+    rk_buf_init(&sm->losses.services, SM_LOSSES_SIZE_MAX);
+    rk_buf_init(&sm->losses.sessions, SM_LOSSES_SIZE_MAX);
     sm->registry.on_check_lost = sm_ties_lose;
     sm->registry.on_instance_left = instance_left;
     sm->registry.owner = sm;
@@ -102,6 +107,8 @@ void sm_free(struct sm *sm)
     sm_versions_done(&sm->versions);
     sm_apps_done(&sm->apps);
     omap_heap_done(&sm->heap);
+    rk_buf_done(&sm->losses.services);
+    rk_buf_done(&sm->losses.sessions);
     rk_heap_free(sm->known_rights);
     rk_heap_free(sm);
 }
@@ -146,6 +153,9 @@ static enum rk_status entry_begin(struct sm *sm, const struct sm_place *place,
     }
     sm_result_init(ret);
     ret->index = place->index;
+    rk_buf_reset(&sm->losses.services);
+    rk_buf_reset(&sm->losses.sessions);
+    sm->losses.sessions_count = 0;
     sm_restore_pass(sm, place, &decoded);
     sm_versions_begin_entry(&sm->versions, place, sm->feature_level);
     const struct sm_versions_state *clock = &sm->versions.state;
@@ -212,6 +222,11 @@ enum rk_status sm_apply(struct sm *sm, const struct sm_place *place, struct rk_b
     ret->accepted = ret->reason == SM_DONE;
     pass(sm, place);
     return RK_OK;
+}
+
+const struct sm_losses *sm_losses(const struct sm *sm)
+{
+    return &sm->losses;
 }
 
 void sm_skip(struct sm *sm, const struct sm_place *place)

@@ -9,6 +9,7 @@
 #include "statemachine/apps/store.h"
 #include "statemachine/command.h"
 #include "statemachine/history.h"
+#include "statemachine/losses.h"
 #include "statemachine/sm.h"
 #include "statemachine/tombstones.h"
 #include "statemachine/versions/store.h"
@@ -54,6 +55,7 @@ struct sm {
     struct sm_revert_writes *revert; /* the current revert's remaining writes, or NULL */
     struct sm_paused *paused;        /* the entry that sm_apply_slice() has begun; NULL: none */
     uint8_t cause;                   /* the enum sm_cause of the current entry's events */
+    struct sm_losses losses;
 
     /* Secondary indexes, which are not part of images. Roots have `held` and `token_clients`. A prefix deletion
      * may leave stale keys in `held` and `deadlines`; `locks` and `ttls` are authoritative. */
