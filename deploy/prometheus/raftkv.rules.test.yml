@@ -475,6 +475,106 @@ tests:
               runbook: docs/operations/encryption.md#members-without-a-key
       - {eval_time: 60m, alertname: RaftKVMemberNotEncrypted}
 
+  - name: RaftKVServiceVanished until one service returns, and for an hour for one that was retired
+    interval: 1m
+    input_series:
+      - series: raftkv_services{job="raftkv",instance="a"}
+        values: 3x9 1x9 2x60
+      - series: raftkv_service_health{job="raftkv",instance="a",service_name="db",status="passing"}
+        values: 1x80
+      - series: raftkv_service_health{job="raftkv",instance="a",service_name="web",status="passing"}
+        values: 1x9 stale _x9 0x60
+      - series: raftkv_service_health{job="raftkv",instance="a",service_name="old",status="passing"}
+        values: 0x9 stale
+      - series: raftkv_services{job="raftkv",instance="b"}
+        values: 3x9 1x9 2x60
+      - series: raftkv_service_health{job="raftkv",instance="b",service_name="db",status="passing"}
+        values: 1x80
+      - series: raftkv_service_health{job="raftkv",instance="b",service_name="web",status="passing"}
+        values: 1x9 stale _x9 0x60
+      - series: raftkv_service_health{job="raftkv",instance="b",service_name="old",status="passing"}
+        values: 0x9 stale
+    alert_rule_test:
+      - {eval_time: 11m, alertname: RaftKVServiceVanished}
+      - eval_time: 12m
+        alertname: RaftKVServiceVanished
+        exp_alerts:
+          - exp_labels: {job: raftkv, service_name: old, severity: warning}
+            exp_annotations:
+              summary: old no longer has any instance
+              runbook: docs/operations/monitoring.md#services-that-vanish
+          - exp_labels: {job: raftkv, service_name: web, severity: warning}
+            exp_annotations:
+              summary: web no longer has any instance
+              runbook: docs/operations/monitoring.md#services-that-vanish
+      - eval_time: 20m
+        alertname: RaftKVServiceVanished
+        exp_alerts:
+          - exp_labels: {job: raftkv, service_name: old, severity: warning}
+            exp_annotations:
+              summary: old no longer has any instance
+              runbook: docs/operations/monitoring.md#services-that-vanish
+      - eval_time: 68m
+        alertname: RaftKVServiceVanished
+        exp_alerts:
+          - exp_labels: {job: raftkv, service_name: old, severity: warning}
+            exp_annotations:
+              summary: old no longer has any instance
+              runbook: docs/operations/monitoring.md#services-that-vanish
+      - {eval_time: 70m, alertname: RaftKVServiceVanished}
+
+  - name: RaftKVServiceVanished for the last service, although a node that is cut off still has it
+    interval: 1m
+    input_series:
+      - series: raftkv_services{job="raftkv",instance="a"}
+        values: 1x9 0x20
+      - series: raftkv_service_health{job="raftkv",instance="a",service_name="web",status="passing"}
+        values: 1x9 stale
+      - series: raftkv_services{job="raftkv",instance="b"}
+        values: 1x30
+      - series: raftkv_service_health{job="raftkv",instance="b",service_name="web",status="passing"}
+        values: 1x30
+      - series: raftkv_raft_has_leader{job="raftkv",instance="b"}
+        values: 1x4 0x25
+    alert_rule_test:
+      - {eval_time: 9m, alertname: RaftKVServiceVanished}
+      - eval_time: 12m
+        alertname: RaftKVServiceVanished
+        exp_alerts:
+          - exp_labels: {job: raftkv, service_name: web, severity: warning}
+            exp_annotations:
+              summary: web no longer has any instance
+              runbook: docs/operations/monitoring.md#services-that-vanish
+
+  - name: RaftKVServiceVanished is not raised by too many services, a lost permission, a restart without a leader, or stopped nodes
+    interval: 1m
+    input_series:
+      - series: raftkv_services{job="raftkv",instance="a",namespace="large"}
+        values: 2x9 501x20
+      - series: raftkv_service_health{job="raftkv",instance="a",namespace="large",service_name="db",status="passing"}
+        values: 1x30
+      - series: raftkv_service_health{job="raftkv",instance="a",namespace="large",service_name="web",status="passing"}
+        values: 1x9 stale
+      - series: raftkv_services{job="raftkv",instance="a",namespace="denied"}
+        values: 1x30
+      - series: raftkv_service_health{job="raftkv",instance="a",namespace="denied",service_name="web",status="passing"}
+        values: 1x9 stale
+      - series: raftkv_services{job="raftkv",instance="a",namespace="restarted"}
+        values: 1x9 0x20
+      - series: raftkv_service_health{job="raftkv",instance="a",namespace="restarted",service_name="web",status="passing"}
+        values: 1x9 stale
+      - series: raftkv_services{job="raftkv",instance="a",namespace="stopped"}
+        values: 1x9 stale
+      - series: raftkv_service_health{job="raftkv",instance="a",namespace="stopped",service_name="web",status="passing"}
+        values: 1x9 stale
+      - series: raftkv_raft_has_leader{job="raftkv",instance="a",namespace="restarted"}
+        values: 1x9 0x20
+      - series: raftkv_services{job="raftkv",instance="a",namespace="empty"}
+        values: 0x30
+    alert_rule_test:
+      - {eval_time: 13m, alertname: RaftKVServiceVanished}
+      - {eval_time: 25m, alertname: RaftKVServiceVanished}
+
   - name: RaftKVServiceDown without names, then for one service and a second, then with one unnamed
     interval: 1m
     input_series:

@@ -247,6 +247,23 @@ groups:
           summary: '{{ or $labels.service_name "A service" }} has no healthy instance'
           runbook: docs/operations/monitoring.md#services
 
+      # A service that was retired looks the same, so the alert ends after an hour. It needs a node that has a leader and names
+      # all its services: otherwise a missing series proves nothing.
+      - alert: RaftKVServiceVanished
+        expr: |
+          max without (instance, pod, node, status) (max_over_time(raftkv_service_health{status="passing"}[60m]))
+          unless max without (instance, pod, node, status) (
+            raftkv_service_health unless ignoring (service_name, status) max_over_time(raftkv_raft_has_leader[1m]) == 0)
+          and ignoring (service_name) max without (instance, pod, node) (
+            (raftkv_services == 0
+              or raftkv_services <= count without (service_name, status) (raftkv_service_health{status="passing"}))
+            unless max_over_time(raftkv_raft_has_leader[1m]) == 0)
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.service_name }} no longer has any instance'
+          runbook: docs/operations/monitoring.md#services-that-vanish
+
       # The following rules raise one alert for each app. Their second part raises one without a name if a node counts more
       # apps than it names, for example because the token of Prometheus lacks app:read.
       - alert: RaftKVAppBroken

@@ -58,6 +58,9 @@ missing=$(sed -n 's/^  expr: \(absent(raftkv_service_health.*\)/\1/p' "$TOP/docs
 ! holds "$missing" || fail "the manual's rule misses a service that exists"
 http PUT "$(url 1)/v1/agent/service/deregister/web"
 wait_for 30 "the manual's rule finds that the service has gone" holds "$missing"
+expect_firing "service gone" "ServiceVanished web"
+http PUT "$(url 1)/v1/agent/service/register" -d '{"Name": "web", "Check": {"TTL": "1h", "Status": "passing"}}'
+expect_firing "service back"
 
 leader_wait
 first=$LEADER
