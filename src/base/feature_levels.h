@@ -75,6 +75,8 @@ enum {
 
     /* Sessions wait for locks in queues. */
     SM_QUEUES_LEVEL = 14,
+    /* A proxy can run the checks of its machine. */
+    REGISTRY_LOCAL_LEVEL = 14,
 
     RK_FEATURE_LEVEL_MAX = 14, /* the highest level that this version supports */
 };

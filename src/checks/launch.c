@@ -9,6 +9,7 @@
 #include "checks/host.h"
 #include "checks/probe_plan.h"
 #include "checks/runner_internal.h"
+#include "registry/local.h"
 
 enum {
     DUE_TURN_MAX = 128,
@@ -136,21 +137,21 @@ static bool run_begin(struct runner *runner, struct job *job, struct registry_it
     return true;
 }
 
-static bool try_start(struct runner *runner, struct job *job)
+static void start(struct runner *runner, struct job *job)
 {
     struct registry_item check;
 
     if (!run_begin(runner, job, &check)) {
-        return false;
+        job_free(job);
+        return;
     }
-    return job->kind == CHECK_HOST
-               ? host_probe_start(runner, job, &check)
-               : probe_start(runner, job, &check, registry_text(&check.record, REGISTRY_CHECK_TCP));
-}
-
-static void start(struct runner *runner, struct job *job)
-{
-    if (try_start(runner, job)) {
+    const enum registry_runner by = registry_check_runner(&runner->root->registry, &check);
+    if (by != REGISTRY_RUN_BY_MEMBERS) {
+        results_take_local(runner, job, &check, by == REGISTRY_RUN_BY_NOBODY);
+    } else if (job->kind == CHECK_HOST
+                   ? host_probe_start(runner, job, &check)
+                   : probe_start(runner, job, &check,
+                                 registry_text(&check.record, REGISTRY_CHECK_TCP))) {
         job_list_push(&runner->launch.running, job);
         runner->launch.running_counts[job->lane]++;
     } else {

@@ -36,6 +36,9 @@ struct prober_options {
     uint32_t probes_max; /* concurrent probes; each uses one file descriptor */
     /* Called once per probe, and only from prober_run(). May start new probes. */
     void (*done)(void *context, void *cookie, const struct probe_result *result);
+    /* Only for a prober on the checked machine. Tells the addresses that are allowed in place of `origin`. A loopback target
+     * then stays as it is, and the request's `host` is tried after it. */
+    bool (*is_nearby)(void *context, const struct target_address *address);
     void *context;
     /* Stores up to `max` addresses and returns their number. Runs on other threads, may block, and may
      * outlive the prober. NULL selects the system resolver. */

@@ -131,11 +131,17 @@ static void host_choose(struct probe *probe, struct rk_bytes instance_host)
 
     (void)probe_text_copy(instance_host, probe->host, sizeof probe->host);
     const bool is_elsewhere = instance_host.size > 0 && !target_host_is_loopback(probe->host);
+    const bool means_host = is_elsewhere && target_host_is_loopback(named);
+    const bool is_local = probe->prober->options.is_nearby != NULL;
+    struct target_addresses own;
+    const bool has_fallback = means_host && is_local && target_host_parse(probe->host, &own);
 
-    if (!is_elsewhere || !target_host_is_loopback(named)) {
+    if (!means_host || is_local) {
         memcpy(probe->host, named, strlen(named) + 1);
     }
-    (void)target_host_parse(probe->host, &probe->addresses);
+    if (target_host_parse(probe->host, &probe->addresses) && has_fallback) {
+        probe->addresses.at[probe->addresses.count++] = own.at[0];
+    }
 }
 
 /* An origin given as a host name is trusted: it comes from a member's configuration, not from a client. */
@@ -225,15 +231,23 @@ static void address_try(struct probe *probe)
 {
     const struct target_address *address = &probe->addresses.at[probe->tried_count];
     const struct target_address *origin = probe->has_origin ? &probe->origin : NULL;
+    const struct prober_options *options = &probe->prober->options;
+    const bool is_local = options->is_nearby != NULL;
+    const bool is_nearby =
+        is_local && (target_is_loopback(address) || options->is_nearby(options->context, address));
     const struct target target = {
         .address = *address,
         .port = probe->plan.url.port,
-        .origin = probe->is_host_origin ? address : origin,
+        .origin = probe->is_host_origin || is_nearby ? address : origin,
         .is_health_request = probe_plan_is_health_request(&probe->plan),
     };
     const enum target_verdict verdict = probe_rules_validate(&probe->prober->rules, target);
 
-    if (verdict != TARGET_ALLOWED) {
+    if (verdict == TARGET_NOT_LISTED && is_local) {
+        forbid(probe, &target.address,
+               "this is neither the proxy's machine nor one of its containers, and the proxy's "
+               "--check-targets does not list it");
+    } else if (verdict != TARGET_ALLOWED) {
         forbid(probe, &target.address, target_verdict_text(verdict));
     } else if (!connector_permits(&target.address)) {
         forbid(probe, &target.address, "RK_LOOPBACK_ONLY is set, which overrides check-targets");

@@ -6,7 +6,6 @@
 enum {
     BATCH_PAUSE_MS = 20, /* pause between batches, unless more jobs are queued */
     BACKOFF_MS = 250,
-    OUTPUT_EVERY_MS = 5 * 60 * 1000,
     JOB_ITEMS_MAX = 2, /* a doubt and a status */
     /* Report items per batch for job results; the rest is reserved for confirm_scan(). */
     JOBS_BATCH_MAX = REGISTRY_REPORT_ITEMS_MAX - 16,
@@ -104,7 +103,7 @@ static void job_committed(struct runner *runner, struct job *job)
         return;
     }
     if (job->is_output_only) {
-        job->output_due_ms = runner->now_ms + OUTPUT_EVERY_MS;
+        job->output_due_ms = runner->now_ms + CHECK_OUTPUT_EVERY_MS;
     }
     runner_schedule_next(runner, job);
 }

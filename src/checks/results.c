@@ -6,7 +6,6 @@
 #include "base/utf8.h"
 #include "checks/host.h"
 #include "checks/runner_internal.h"
-#include "registry/probed.h"
 #include "statemachine/apps/rollout.h"
 
 enum { SHORTAGE_LOG_MS = 60000 };
@@ -19,17 +18,6 @@ static bool is_news(const struct runner *runner, const struct job *job,
     return job->status != registry_check_status(check) ||
            (rk_bytes_compare(rk_buf_bytes(&job->output), output) != 0 &&
             (!job->is_output_only || runner->now_ms >= job->output_due_ms));
-}
-
-/* Whether the output changes in a way that decides about the removal or displacement of the instance. */
-static bool is_cause_changed(const struct job *job, const struct registry_item *check)
-{
-    const struct rk_bytes output = rk_buf_bytes(&job->output);
-
-    return (registry_output_kind(output) == REGISTRY_OUTPUT_NOT_RUN) !=
-               registry_check_is_declined(&check->record) ||
-           (job->status == REGISTRY_CRITICAL &&
-            registry_output_read(output).cause != registry_check_cause(check));
 }
 
 static void reach_set(const struct runner *runner, struct job *job, bool is_unreached)
@@ -56,13 +44,32 @@ void results_take(struct runner *runner, struct job *job, const struct registry_
     const bool is_change = job->status != registry_check_status(check);
     /* A host check's output stores the known port (host.h), so a change of it is never delayed. */
     job->is_output_only = !is_change && !check_is_new(check) && job->kind != CHECK_HOST &&
-                          !is_cause_changed(job, check);
+                          !check_cause_is_changed(check, job->status, rk_buf_bytes(&job->output));
     if (job->duty == ROSTER_OWNS && job->is_unreached && !confirm_is_decisive(runner, job)) {
         confirm_request(runner, job);
     } else if (counts && (is_awaited || is_news(runner, job, check))) {
         reports_add(runner, job, JOB_REPORT_STATUS);
     } else {
         runner_schedule_next(runner, job);
+    }
+}
+
+/* A failed check keeps DeregisterCriticalServiceAfter in force, and the instance out of lookups until a proxy has a new result. */
+void results_take_local(struct runner *runner, struct job *job, const struct registry_item *check,
+                        bool is_proxy_gone)
+{
+    const bool fails = is_proxy_gone && job->kind == CHECK_PROBED && job->duty == ROSTER_OWNS;
+
+    job->is_unreached = job->is_confirming = job->is_output_only = false;
+    job->streak = (struct check_streak){.failures = 0};
+    job->status = fails ? REGISTRY_CRITICAL : registry_check_status(check);
+    if (fails) {
+        rk_buf_append_text(&job->output, "The proxy that runs this check has no contact");
+    }
+    if (fails && is_news(runner, job, check)) {
+        reports_add(runner, job, JOB_REPORT_STATUS);
+    } else {
+        runner_retry(runner, job);
     }
 }
 

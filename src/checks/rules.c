@@ -3,6 +3,7 @@
 #include "base/time_units.h"
 #include "checks/probe.h"
 #include "checks/roster.h"
+#include "registry/probed.h"
 
 enum {
     INTERVAL_MIN_MS = 1000,
@@ -76,6 +77,15 @@ uint64_t check_definition_hash(const struct registry_item *check)
 bool check_is_new(const struct registry_item *check)
 {
     return check->modify_index == check->create_index || !has(check, REGISTRY_CHECK_OUTPUT);
+}
+
+bool check_cause_is_changed(const struct registry_item *check, enum registry_status status,
+                            struct rk_bytes output)
+{
+    return (registry_output_kind(output) == REGISTRY_OUTPUT_NOT_RUN) !=
+               registry_check_is_declined(&check->record) ||
+           (status == REGISTRY_CRITICAL &&
+            registry_output_read(output).cause != registry_check_cause(check));
 }
 
 static uint64_t failures_before_critical(const struct registry_item *check)

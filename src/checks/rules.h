@@ -6,6 +6,8 @@
 
 #include "registry/check.h"
 
+enum { CHECK_OUTPUT_EVERY_MS = 5 * 60 * 1000 }; /* for a change of only the output */
+
 enum check_kind {
     CHECK_NOT_RUN, /* TTL, maintenance, script, ..., or without a definition */
     CHECK_PROBED,  /* HTTP, TCP, gRPC */
@@ -27,6 +29,10 @@ uint64_t check_timeout_ms(const struct registry_item *check);
 uint64_t check_definition_hash(const struct registry_item *check);
 /* Whether no result has been recorded for the check yet. */
 bool check_is_new(const struct registry_item *check);
+
+/* Whether a result changes the output in a way that decides about the removal or displacement of the instance. */
+bool check_cause_is_changed(const struct registry_item *check, enum registry_status status,
+                            struct rk_bytes output);
 
 /* The number of failures in a row that first changes the status of a passing check. */
 uint64_t check_failures_needed(const struct registry_item *check);

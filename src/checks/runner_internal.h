@@ -73,6 +73,9 @@ void launch_ended(struct runner *runner, struct job *job);
 /* results.c: processes the result of a run, given as `status` and job->output. */
 void results_take(struct runner *runner, struct job *job, const struct registry_item *check,
                   enum registry_status status, bool is_unreached);
+/* Takes the place of a run if the check belongs to its machine's proxy (registry/local.h). */
+void results_take_local(struct runner *runner, struct job *job, const struct registry_item *check,
+                        bool is_proxy_gone);
 
 /* reports.c: queues the job's result for replication. */
 void reports_add(struct runner *runner, struct job *job, enum job_report_kind news);

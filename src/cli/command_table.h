@@ -190,9 +190,11 @@
       "log and backups.")                                                                          \
     X("cluster", "invite", 0, 1,                                                                   \
       ARGS_LIST(ARGS_OFFLINE, ARGS_DIR, ARGS_PRIVATE, ARGS_APP, ARGS_SERVICE, ARGS_POLICY,         \
-                ARGS_MACHINE, ARGS_HOST_PREFIX, ARGS_RENEW, ARGS_DAYS, ARGS_TIMEOUT),              \
+                ARGS_MACHINE, ARGS_HOST_PREFIX, ARGS_LOCAL_CHECKS, ARGS_RENEW, ARGS_DAYS,          \
+                ARGS_TIMEOUT),                                                                     \
       cmd_cluster_invite,                                                                          \
-      "{NAME=HOST[,HOST]... [--renew] | --app NAME | --service NAME... [--host-prefix PREFIX]} "   \
+      "{NAME=HOST[,HOST]... [--renew] | --app NAME | --service NAME... [--host-prefix PREFIX] "    \
+      "[--local-checks]} "                                                                         \
       "[--policy NAME]... [--machine NAME] [--private DIR] [--dir DIR]",                           \
       "Write an invitation that adds a member, replaces a dead one, renews a certificate, or "     \
       "lets a machine run an app or services.")                                                    \
@@ -366,10 +368,11 @@
       cmd_migrate_consul, "--from {URL | FILE} [--dry-run | --follow] [--overwrite]",              \
       "Copy keys, ACLs, prepared queries and external services from Consul.")                      \
     X("proxy", NULL, 0, 0,                                                                         \
-      ARGS_LIST(ARGS_NO_TOKEN, ARGS_NODE, ARGS_LISTEN, ARGS_DEFAULT_TOKEN_FILE,                    \
-                ARGS_MEMBERS_FILE),                                                                \
+      ARGS_LIST(ARGS_NO_TOKEN, ARGS_NODE, ARGS_LISTEN, ARGS_DEFAULT_TOKEN_FILE, ARGS_MEMBERS_FILE, \
+                ARGS_LOCAL_CHECKS, ARGS_CHECK_TARGETS),                                            \
       cmd_proxy,                                                                                   \
-      "[--node NODE] [--listen ADDRESS] [--default-token-file FILE] [--members-file FILE]",        \
+      "[--node NODE] [--listen ADDRESS] [--default-token-file FILE] [--members-file FILE] "        \
+      "[--local-checks [--check-targets LIST]]",                                                   \
       "Serve the API on this machine, with failover between nodes and lookups that outlast an "    \
       "outage.")                                                                                   \
     X("recover", NULL, 0, 0,                                                                       \

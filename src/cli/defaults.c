@@ -154,3 +154,18 @@ const char *defaults_machine_name(const char *beside)
     name = name != NULL && *name != '\0' ? name : recorded;
     return proxy_name_is_valid(name) ? name : NULL;
 }
+
+void defaults_proxy_setting(const char *beside, const char *name, char *ret, size_t ret_size)
+{
+    const char *value = getenv(name);
+    char path[PATH_MAX];
+    struct rk_buf text;
+
+    (void)snprintf(ret, ret_size, "%s", value != NULL ? value : "");
+    rk_buf_init(&text, SETTINGS_TEXT_SIZE_MAX);
+    if (*ret == '\0' && beside != NULL && sibling_find(beside, "proxy.env", path) &&
+        input_try_text(path, &text)) {
+        (void)settings_text_get(rk_buf_bytes(&text), name, ret, ret_size);
+    }
+    rk_buf_done(&text);
+}

@@ -110,6 +110,9 @@
           "`grpc` or a URL. May be repeated.",                                                     \
           USES(IN("app run", "Health check, such as `http:/PATH`, `tcp`, `grpc`, a URL, or "       \
                              "`cmd:COMMAND`, which raftkv runs itself. May be repeated.")))        \
+    VALUE(CHECK_TARGETS, "check-targets", "LIST", NAME, check_targets,                             \
+          "Addresses and networks, separated by commas, that local checks may reach besides this " \
+          "machine and its containers.")                                                           \
     SWITCH(CLIENT, "client",                                                                       \
            "Create a client certificate. Its holder cannot act as a cluster member.")              \
     VALUE(CLUSTER_ID, "cluster-id", "ID", CLUSTER_ID, cluster_id,                                  \
@@ -279,6 +282,10 @@
     SWITCH(LEARNER, "learner", "Add the node as a non-voting member and return immediately.")      \
     VALUE(LISTEN, "listen", "ADDRESS", NAME, listen, "Loopback address and port to listen on.",    \
           .default_value = "127.0.0.1:8500")                                                       \
+    SWITCH(LOCAL_CHECKS, "local-checks",                                                           \
+           "Run this machine's HTTP, TCP and gRPC checks in the proxy, and not on the members.",   \
+           USES(IN("cluster invite",                                                               \
+                   "With `--service`, let the machine's proxy run its health checks.")))           \
     VALUE(LIMIT, "limit", "N", NUMBER, limit, NULL,                                                \
           USES(IN("kv list", "List at most N keys."),                                              \
                IN("kv log", "List at most N versions, or all if N is 0.", .default_value = "100"), \

@@ -75,7 +75,8 @@
 #define REGISTRY_CHECK_SPECIAL_FIELDS(X) \
     X(CHECK_SHOWS_DEFINITION, 6, FLAG, 1, NULL, NULL) \
     X(CHECK_ORIGIN, 7, TEXT, REGISTRY_NAME_SIZE_MAX, NULL, NULL) /* address of the registering client */ \
-    X(CHECK_LASTS, 36, DURATION, INT64_MAX, NULL, NULL) /* maintenance duration */
+    X(CHECK_LASTS, 36, DURATION, INT64_MAX, NULL, NULL) /* maintenance duration */ \
+    X(CHECK_LOCAL_TO, 37, TEXT, REGISTRY_NAME_SIZE_MAX, NULL, NULL) /* local.h; needs feature level 14 */
 
 #define REGISTRY_EVENT_FIELDS(X) \
     X(EVENT_ID, 1, TEXT, REGISTRY_NAME_SIZE_MAX, NULL, NULL) \

@@ -56,7 +56,8 @@ static bool has_room(const struct registry_root *root, const struct registry_ite
 }
 
 void registry_mark_put(struct rk_buf *checks, const struct registry_root *root,
-                       const struct registry_item *instance, enum registry_mark mark)
+                       const struct registry_item *instance, enum registry_mark mark,
+                       struct rk_bytes local_to)
 {
     struct rk_buf id;
     struct rk_buf record;
@@ -73,7 +74,8 @@ void registry_mark_put(struct rk_buf *checks, const struct registry_root *root,
         registry_put_text(&writer, REGISTRY_CHECK_OUTPUT,
                           REGISTRY_BYTES(REGISTRY_TTL_EXPIRED_TEXT)) &&
         registry_put_text(&writer, REGISTRY_CHECK_SERVICE_ID, instance->id) &&
-        registry_put_number(&writer, REGISTRY_CHECK_TTL, (uint64_t)MARK_TTL_MS * NS_PER_MS)) {
+        registry_put_number(&writer, REGISTRY_CHECK_TTL, (uint64_t)MARK_TTL_MS * NS_PER_MS) &&
+        registry_put_text(&writer, REGISTRY_CHECK_LOCAL_TO, local_to)) {
         registry_check_put(checks, rk_buf_bytes(&id), rk_buf_bytes(&record));
     }
     rk_buf_done(&record);

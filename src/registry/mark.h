@@ -21,8 +21,10 @@ bool registry_check_is_mark(const struct registry_item *check, enum registry_mar
 bool registry_has_mark(const struct registry_root *root, struct rk_bytes node,
                        struct rk_bytes instance, enum registry_mark mark);
 
-/* Appends the mark to the `checks` of a registration, unless the instance has it or has no room for another check. */
+/* Appends the mark to the `checks` of a registration, unless the instance has it or has no room for another check.
+ * `local_to` is the address of a machine with local checks (local.h), and otherwise empty. */
 void registry_mark_put(struct rk_buf *checks, const struct registry_root *root,
-                       const struct registry_item *instance, enum registry_mark mark);
+                       const struct registry_item *instance, enum registry_mark mark,
+                       struct rk_bytes local_to);
 
 #endif

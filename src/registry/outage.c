@@ -37,9 +37,12 @@ static struct verdict check_verdict(const struct registry_item *check, struct ve
     }
     const struct registry_output output =
         registry_output_read(registry_check_output(&check->record));
+    /* Nobody probes a machine with local checks, so an answer in its serfHealth is an old one. */
+    const bool has_answered = host.health == HEALTH_PASSING &&
+                              registry_text(&check->record, REGISTRY_CHECK_LOCAL_TO).size == 0;
     const bool is_silent = registry_check_connects(&check->record)
                                ? output.is_silent
-                               : output.mentions_expiry && host.health != HEALTH_PASSING;
+                               : output.mentions_expiry && !has_answered;
     return (struct verdict){.health = is_silent ? HEALTH_SILENT : HEALTH_RESPONDING,
                             .silent_index = check->modify_index};
 }

@@ -15,6 +15,9 @@ bool agent_check_take(struct registration *registration, const struct rk_json_va
 /* Parses the checks of a service registration. If there are none, check-by-default may add one. */
 bool agent_service_checks_take(struct registration *registration, const struct rk_json_value *body);
 
+/* Appends the instance's "address:port". In a check's target, localhost means the instance's host. */
+void agent_check_target_write(const struct registry_record *service, struct rk_buf *ret);
+
 /* Makes `host` the registration's catalog node. */
 void agent_host_take(struct registration *registration, const struct host *host);
 

@@ -122,7 +122,8 @@ enum api_action agent_proxy_claim(struct api_call *call, struct registration *re
     for (struct registry_item instance; registration->checks.size < REGISTRY_MARKS_SIZE_MAX &&
                                         registry_walk_next(&walk, &instance);) {
         if (is_replaced(call, &instance)) {
-            registry_mark_put(&registration->checks, root, &instance, REGISTRY_MARK_REPLACED);
+            registry_mark_put(&registration->checks, root, &instance, REGISTRY_MARK_REPLACED,
+                              REGISTRY_BYTES(""));
         }
     }
     if (registration->checks.size == unmarked_size) {

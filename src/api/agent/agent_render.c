@@ -13,7 +13,8 @@ uint64_t agent_service_hash(const struct registry_item *service)
 {
     uint64_t state = hash_field(UINT64_C(0xcbf29ce484222325), service->id);
 
-    for (uint32_t tag = 0; tag < REGISTRY_FIELDS_MAX; tag++) {
+    /* Even an empty field changes the hash, which clients and proxies compare across upgrades. */
+    for (uint32_t tag = 0; tag <= REGISTRY_CHECK_LASTS; tag++) {
         state = hash_field(state, service->record.fields[tag]);
     }
     return state;

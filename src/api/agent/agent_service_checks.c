@@ -105,8 +105,7 @@ static bool checks_take(struct registration *registration, const struct rk_json_
     return true;
 }
 
-/* Writes "address:port". In a check's target, localhost means the instance's host. */
-static void target_write(const struct registry_record *service, struct rk_buf *ret)
+void agent_check_target_write(const struct registry_record *service, struct rk_buf *ret)
 {
     const struct rk_bytes own = registry_text(service, REGISTRY_SERVICE_ADDRESS);
     const struct rk_bytes address = own.size > 0 ? own : REGISTRY_BYTES("localhost");
@@ -149,7 +148,7 @@ static void default_check_add(struct registration *registration, struct numberin
         return;
     }
     rk_buf_init(&target, REGISTRY_TEXT_SIZE_MAX);
-    target_write(&service, &target);
+    agent_check_target_write(&service, &target);
     default_id(registration, 1, 1, &numbering->id);
     tcp_check_add(registration, numbering, rk_buf_bytes(&target));
     rk_buf_done(&target);

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "api/agent/agent_check.h"
+#include "api/agent/agent_local.h"
 #include "api/agent/agent_proxy.h"
 #include "api/answer.h"
 #include "api/app_access.h"
@@ -71,6 +72,9 @@ static enum api_action check_register_begin(struct api_call *call, const struct 
     const struct registration_check with = {.definition = &body};
     registration_init(&registration, response);
     registration_set_caller(&registration, call, &caller);
+    /* Only a renewal raises the level, because it has a fallback. */
+    registration.is_local =
+        call->root->feature_level >= REGISTRY_LOCAL_LEVEL && agent_local_is(call, PROXY_LOCAL_ON);
     agent_machine_take(call, &caller, &registration, REGISTRY_CHECK, &body);
     if (agent_check_take(&registration, &body, &with)) {
         options.keeps_status = !agent_proxy_move(call, &caller, &registration);
@@ -156,9 +160,11 @@ static enum api_action set_begin(struct api_call *call, const struct node_view *
                                                  .id = request_key(call),
                                                  .output = output,
                                                  .sequence = sequence}};
-    return propose(call, &command,
-                   sizeof(caller.host.name) + request_key(call).size + output.size +
-                       sizeof(sequence));
+    const size_t size =
+        sizeof(caller.host.name) + request_key(call).size + output.size + sizeof(sequence);
+    return rk_bytes_equal_text(request_key(call), PROXY_CHECK)
+               ? agent_local_renew(call, &caller, &command, size)
+               : propose(call, &command, size);
 }
 
 static enum api_action note_begin(struct api_call *call, const struct node_view *node,
@@ -195,6 +201,9 @@ static enum api_action update_begin(struct api_call *call, const struct node_vie
     struct rk_buf output;
     enum api_action action = API_RESPOND;
 
+    if (agent_local_is(call, PROXY_LOCAL_REPORT)) {
+        return agent_local_report(call, node, response);
+    }
     if (!body_read_object(call, response, &body)) {
         return API_RESPOND;
     }
@@ -300,8 +309,11 @@ static void checks_finish(struct api_call *call, const struct sm_root *root,
                           const struct node_view *node, struct http_response *response,
                           bool *ret_streams)
 {
+    if (agent_local_is(call, PROXY_LOCAL_LIST)) {
+        agent_local_list(call, root, node, response);
+        return;
+    }
     struct catalog_list *list = catalog_list_new(call, root, response, checks_step);
-
     answer_standing_headers(response, node);
     host_source_header(call, response);
     agent_proxy_list_begin(list, call, node, REGISTRY_CHECK, response);

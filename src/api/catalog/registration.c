@@ -15,6 +15,7 @@
 #include "base/net/origin.h"
 #include "base/text/json_usage.h"
 #include "registry/check.h"
+#include "registry/local.h"
 #include "registry/ports.h"
 #include "registry/probed.h"
 
@@ -269,6 +270,9 @@ void registration_add_check(struct registration *registration, struct rk_bytes i
         whole.fields[REGISTRY_CHECK_ORIGIN] = (struct rk_bytes){
             .data = (const uint8_t *)registration->origin, .size = (uint32_t)origin_size};
     }
+    if (registration->is_local && rk_bytes_equal_text(id, PROXY_CHECK)) {
+        whole.fields[REGISTRY_CHECK_LOCAL_TO] = rk_bytes_of(registration->origin);
+    }
     rk_buf_init(&record, REGISTRY_RECORD_SIZE_MAX);
     registry_record_write(&whole, &record);
     registry_check_put(&registration->checks, id, rk_buf_bytes(&record));
@@ -418,7 +422,10 @@ static void targets_warn(struct api_call *call, const struct registration *regis
     while (!registration->is_of_catalog && registry_check_next(&rest, &id, &record)) {
         if (registry_record_read(REGISTRY_CHECK, record, &check) &&
             registry_target_read(&check, &service, &target) && target.host.size > 0 &&
-            may_be_unlisted(call, registration, target.host)) {
+            may_be_unlisted(call, registration, target.host) &&
+            !registry_check_is_local_to(
+                &check,
+                registry_local_address(&call->root->registry, rk_buf_bytes(&registration->node)))) {
             warning_add(
                 call, "a check stays critical unless its target has the address that this request "
                       "came from: otherwise register from the target, or add it to check-targets");

@@ -21,6 +21,11 @@
 #define PROXY_RETURN_HEADER "X-Raftkv-Return" /* the claim is that of a machine that had the name */
 #define PROXY_MOVE_HEADER   "X-Raftkv-Move"
 #define PROXY_CLAIM_NEW     "new" /* this disk has never had the name at this address */
+/* Also only in its own requests, and in the response to PROXY_LOCAL_LIST: see api/agent/agent_local.h. */
+#define PROXY_LOCAL_HEADER "X-Raftkv-Local-Checks"
+#define PROXY_LOCAL_ON     "on"
+#define PROXY_LOCAL_LIST   "list"
+#define PROXY_LOCAL_REPORT "report"
 
 /* Response headers. */
 #define PROXY_HOST_ADDRESS_HEADER "X-Raftkv-Host-Address" /* unless the host is a member */

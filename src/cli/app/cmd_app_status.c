@@ -311,7 +311,8 @@ static enum cli_exit status_print(const struct cli *cli, const json_t *app)
     }
     if (are_all_refusing_checks(instances)) {
         rk_buf_append_text(&text, "\nHint:       the nodes run the checks, so the program must "
-                                  "listen on --port at an address that they can reach");
+                                  "listen on --port at an address that they can reach, unless its "
+                                  "machine has `raftkv proxy --local-checks`");
     }
     app_timeline_describe(cli, app, &text);
     rk_buf_append_byte(&text, '\n');

@@ -14,6 +14,7 @@
 #include "base/min.h"
 #include "base/net/origin.h"
 #include "cli/defaults.h"
+#include "cli/proxy/checks.h"
 #include "cli/proxy/presence.h"
 #include "cli/proxy/registrations.h"
 #include "cli/proxy/relay.h"
@@ -36,6 +37,7 @@ struct loop {
     struct proxy proxy;
     struct proxy_presence presence;
     struct proxy_repair repair;
+    struct proxy_checks *checks; /* NULL without local checks */
     struct signals signals;
     struct http_listener *listener; /* NULL once the proxy is stopping */
     struct http_server *server;
@@ -64,6 +66,8 @@ static void signal_handle(struct loop *loop)
         http_server_drain(loop->server);
         proxy_errand_cancel(&loop->presence.errand);
         proxy_repair_done(&loop->repair);
+        proxy_checks_free(loop->checks);
+        loop->checks = NULL;
         loop->listener = NULL;
         loop->proxy.is_stopping = true;
         loop->exit_ms = rk_monotonic_ms() + STOP_MS;
@@ -78,11 +82,15 @@ static void loop_turn(struct loop *loop)
         {.fd = loop->signals.fd, .events = POLLIN},
         {.fd = http_server_fd(loop->server), .events = POLLIN},
         {.fd = proxy->fetcher.sockets.epoll_fd, .events = POLLIN},
+        {.fd = loop->checks != NULL ? proxy_checks_fd(loop->checks) : -1, .events = POLLIN},
     };
     uint64_t now_ms = rk_monotonic_ms();
-    const uint64_t due_ms = rk_min_u64(rk_min_u64(proxy->tick_ms, proxy->fetcher.deadline_ms),
-                                       http_server_deadline_ms(loop->server, now_ms));
+    uint64_t due_ms = rk_min_u64(rk_min_u64(proxy->tick_ms, proxy->fetcher.deadline_ms),
+                                 http_server_deadline_ms(loop->server, now_ms));
 
+    if (loop->checks != NULL) {
+        due_ms = rk_min_u64(due_ms, proxy_checks_deadline_ms(loop->checks, now_ms));
+    }
     (void)poll(watched, RK_COUNT_OF(watched), due_ms > now_ms ? (int)(due_ms - now_ms) : 0);
     if (watched[0].revents != 0) {
         connections_accept(loop);
@@ -104,6 +112,9 @@ static void loop_turn(struct loop *loop)
     }
     http_server_run(loop->server, now_ms);
     proxy_writes_advance(proxy, now_ms);
+    if (loop->checks != NULL) {
+        proxy_checks_turn(loop->checks, now_ms);
+    }
 }
 
 static uint32_t connections_max(void)
@@ -126,6 +137,41 @@ static const char *name_of(const struct args *args)
         name = defaults_machine_name(args->members_file);
     }
     return name != NULL && *name != '\0' ? name : NULL;
+}
+
+/* As with the name, `cluster join` passes these settings in proxy.env. */
+static enum cli_exit checks_open(struct loop *loop, struct cli *cli, const struct args *args)
+{
+    char text[RK_NETWORKS_MAX * 64];
+    struct rk_networks allowed = {.count = 0};
+
+    defaults_proxy_setting(args->members_file, "RAFTKV_PROXY_LOCAL_CHECKS", text, sizeof(text));
+    if (!args_has(args, ARGS_LOCAL_CHECKS) && strcmp(text, "true") != 0) {
+        if (*text != '\0' && strcmp(text, "false") != 0) {
+            return cli_fail(cli, CLI_USAGE, "RAFTKV_PROXY_LOCAL_CHECKS: expected true or false");
+        }
+        return args->check_targets == NULL
+                   ? CLI_DONE
+                   : cli_fail(cli, CLI_USAGE, "--check-targets needs --local-checks");
+    }
+    defaults_proxy_setting(args->members_file, "RAFTKV_PROXY_CHECK_TARGETS", text, sizeof(text));
+    const char *targets = args->check_targets != NULL ? args->check_targets : text;
+    if (*targets != '\0' && !rk_networks_parse(targets, &allowed)) {
+        return cli_fail(cli, CLI_USAGE,
+                        "--check-targets or RAFTKV_PROXY_CHECK_TARGETS: expected up to %d "
+                        "addresses and networks, such as 10.0.0.7,10.1.0.0/16",
+                        RK_NETWORKS_MAX);
+    }
+    if (name_of(args) == NULL && args_has(args, ARGS_LOCAL_CHECKS)) {
+        return cli_fail(cli, CLI_USAGE, "--local-checks needs the machine's name: add --node");
+    }
+    if (name_of(args) == NULL) {
+        cli_note(cli, "warning: the members run this machine's checks, because it has no name");
+        return CLI_DONE;
+    }
+    loop->proxy.runs_checks = true;
+    loop->checks = proxy_checks_new(&loop->proxy, args->listen, &allowed);
+    return loop->checks != NULL ? CLI_DONE : cli_fail(cli, CLI_REFUSED, "too many open files");
 }
 
 static enum cli_exit serve(struct loop *loop, struct cli *cli, const struct args *args)
@@ -239,6 +285,11 @@ enum cli_exit cmd_proxy(struct cli *cli, const struct args *args)
         return result;
     }
     struct loop *loop = rk_heap_zalloc(1, sizeof(*loop));
+    result = checks_open(loop, cli, args);
+    if (result != CLI_DONE) {
+        rk_heap_free(loop);
+        return result;
+    }
     (void)sigaction(SIGPIPE, &(struct sigaction){.sa_handler = SIG_IGN}, NULL);
     if (http_listener_open(args->listen, &loop->listener, error) != RK_OK) {
         result = cli_fail(cli, CLI_REFUSED, "%s", error);
@@ -250,6 +301,7 @@ enum cli_exit cmd_proxy(struct cli *cli, const struct args *args)
         log_queue_end(cli, direct);
         signals_give_back(&loop->signals);
     }
+    proxy_checks_free(loop->checks);
     http_listener_close(loop->listener);
     rk_heap_free(loop);
     return result;

@@ -21,7 +21,12 @@ void proxy_errand_start(struct proxy *proxy, struct proxy_errand *errand,
                                              .method_name = plan->body != NULL ? "PUT" : "GET",
                                              .headers = errand->headers}};
     errand->http.target = text_keep(errand, plan->target);
-    errand->http.body = rk_bytes_of(text_keep(errand, plan->body));
+    const char *text = plan->body != NULL ? plan->body : "";
+    const struct rk_bytes body = {(const uint8_t *)text,
+                                  plan->body_size > 0 ? plan->body_size : (uint32_t)strlen(text)};
+    char *copy = errand->texts[errand->texts_count++] = rk_heap_zalloc((size_t)body.size + 1, 1);
+    rk_bytes_copy(copy, body);
+    errand->http.body = (struct rk_bytes){(const uint8_t *)copy, body.size};
     header_add(errand, "X-Consul-Token", plan->token);
     for (uint32_t i = 0; i < PROXY_ERRAND_HEADERS_MAX; i++) {
         if (plan->headers[i].name != NULL) {
@@ -32,6 +37,8 @@ void proxy_errand_start(struct proxy *proxy, struct proxy_errand *errand,
     struct proxy_request *request = &errand->relay->request;
     request->machine = plan->host == PROXY_ERRAND_MACHINE ? proxy->name : NULL;
     request->own_host = plan->host == PROXY_ERRAND_ADDRESS ? "" : proxy->name;
+    request->local_checks =
+        plan->local_checks == NULL && proxy->runs_checks ? PROXY_LOCAL_ON : plan->local_checks;
     errand->relay->is_ordered = plan->is_ordered;
     if (plan->is_ordered) {
         TAILQ_INSERT_TAIL(&proxy->writes, errand->relay, order);

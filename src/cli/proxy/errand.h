@@ -15,8 +15,10 @@ enum proxy_errand_host {
 
 struct proxy_errand_plan {
     const char *target;
-    const char *token; /* NULL or "" for the default token */
-    const char *body;  /* NULL for a GET */
+    const char *token;        /* NULL or "" for the default token */
+    const char *body;         /* NULL for a GET */
+    uint32_t body_size;       /* 0 if the body is a string */
+    const char *local_checks; /* a static value of PROXY_LOCAL_HEADER; NULL for the usual one */
     enum proxy_errand_host host;
     bool is_ordered;                                     /* among the clients' writes */
     struct http_field headers[PROXY_ERRAND_HEADERS_MAX]; /* static names; NULL is skipped */

@@ -22,7 +22,9 @@ struct proxy {
     bool is_stopping;       /* ends those */
     uint64_t token_note_ms; /* until then, an unknown default token is not logged again */
 
-    const char *name; /* of the machine, or NULL */
+    const char *name;       /* of the machine, or NULL */
+    bool runs_checks;       /* --local-checks */
+    uint32_t changes_count; /* of registrations that have passed through */
     struct proxy_name identity;
     struct proxy_store store;
     struct proxy_saver *saver;     /* of the store, or NULL */

@@ -18,7 +18,7 @@ enum { ID_SIZE_MAX = 1024, BOOT_SIZE = 128 };
 
 /* With ip_nonlocal_bind, bind() takes any address, so this asks for a route. IPv4 has none from a foreign address, and IPv6
  * chooses the destination as the source only if the machine has it. Connecting a UDP socket sends nothing. */
-static bool has_ip(const uint8_t ip[RK_IP_SIZE])
+bool proxy_has_ip(const uint8_t ip[RK_IP_SIZE])
 {
     union {
         struct sockaddr any;
@@ -53,7 +53,7 @@ bool proxy_has_address(const char *address)
     struct utsname host;
 
     if (rk_ip_parse(address, strlen(address), ip)) {
-        return has_ip(ip);
+        return proxy_has_ip(ip);
     }
     const struct rk_bytes label = {(const uint8_t *)address, (uint32_t)strcspn(address, ".")};
     (void)uname(&host); /* fails only for a bad pointer */
@@ -142,7 +142,7 @@ static bool is_own_address(const struct proxy *proxy, const char *node)
     uint8_t ip[RK_IP_SIZE];
 
     return strcmp(node, proxy->address) == 0 ||
-           (proxy->store.is_by_address && rk_ip_parse(node, strlen(node), ip) && has_ip(ip));
+           (proxy->store.is_by_address && rk_ip_parse(node, strlen(node), ip) && proxy_has_ip(ip));
 }
 
 static bool changes_machine(const struct proxy *proxy, const struct proxy_request *request)
@@ -291,6 +291,7 @@ bool proxy_registrations_record(struct proxy *proxy, const struct proxy_request 
         return false;
     }
     char name[64];
+    proxy->changes_count++;
     (void)snprintf(name, sizeof(name), "%s", entry->id);
     if (!proxy_reconcile_record(&proxy->store, entry, rk_wall_ms())) {
         cli_note(proxy->cli, "too many registrations: %s will not be registered again", name);

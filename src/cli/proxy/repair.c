@@ -216,6 +216,7 @@ static void result_take(struct proxy_repair *repair, const struct proxy_answer *
         cli_note(proxy->cli, "cannot register %s again: %.*s", entry->id,
                  proxy_answer_line_size(answer), (const char *)answer->body.data);
     }
+    proxy->changes_count++;
     proxy_reconcile_sent(&proxy->store, answer->status,
                          proxy_answer_code(answer) == ERROR_TOKEN_NOT_FOUND, rk_wall_ms());
 }

@@ -407,7 +407,7 @@ bool proxy_is_hop_header(const char *name)
         "HTTP2-Settings",   "Keep-Alive",        "TE",
         "Trailer",          "Transfer-Encoding", "Upgrade",
         "X-Forwarded-For",  "X-Forwarded-Host",  PROXY_NODE_HEADER,
-        PROXY_QUEUE_HEADER,
+        PROXY_QUEUE_HEADER, PROXY_LOCAL_HEADER,
     };
 
     for (size_t i = 0; i < RK_COUNT_OF(names); i++) {
@@ -454,6 +454,9 @@ struct curl_slist *proxy_request_headers(const struct proxy_request *request)
     }
     if (request->maintenance != NULL) {
         header_add(&headers, PROXY_MAINTENANCE_HEADER, request->maintenance);
+    }
+    if (request->local_checks != NULL) {
+        header_add(&headers, PROXY_LOCAL_HEADER, request->local_checks);
     }
     if (request->is_queued) {
         header_add(&headers, PROXY_QUEUE_HEADER, "1");

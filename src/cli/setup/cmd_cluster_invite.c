@@ -430,6 +430,9 @@ static bool services_grant(struct invite *invite, const struct args *args, json_
     }
     invitation_set(&invite->invitation, INVITATION_GRANTS, rk_buf_bytes(&grants));
     rk_buf_done(&grants);
+    if (args_has(args, ARGS_LOCAL_CHECKS)) {
+        invitation_set(&invite->invitation, INVITATION_LOCAL_CHECKS, rk_bytes_of("true"));
+    }
     if (args->host_prefix != NULL) {
         is_done = is_done && group_grant(invite, args->host_prefix, token);
     } else if (has_room(token)) {
@@ -509,7 +512,7 @@ static enum cli_exit usage_check(const struct cli *cli, const struct args *args,
 
     if (apps->count + args_has(args, ARGS_SERVICE) + is_member != 1 ||
         (is_member && args_has(args, ARGS_POLICY, ARGS_MACHINE)) ||
-        (args->host_prefix != NULL && !args_has(args, ARGS_SERVICE))) {
+        (args_has(args, ARGS_HOST_PREFIX, ARGS_LOCAL_CHECKS) && !args_has(args, ARGS_SERVICE))) {
         return cli_usage(cli, args);
     }
     for (uint32_t i = 0; i < args->services.count; i++) {

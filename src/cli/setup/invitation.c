@@ -17,6 +17,7 @@ enum { SIZE_MAX_BYTES = 1 << 20, HEAD_SIZE = 64 };
 #define MAGIC        "raftkv-invitation "
 #define VERSION_1    MAGIC "1 "
 #define VERSION_2    MAGIC "2 "
+#define VERSION_3    MAGIC "3 "
 
 static bool consists_of(const char *text, const char *allowed)
 {
@@ -90,6 +91,7 @@ static const struct {
     unsigned required_for;
     bool (*is_valid)(const char *text); /* NULL: checked below, or by raftkvd --check-config */
 } fields[INVITATION_FIELDS_COUNT] = {
+    [INVITATION_LOCAL_CHECKS] = {"LocalChecks", 0, NULL},
     [INVITATION_HOST_PREFIX] = {"HostPrefix", 0, invitation_is_host_prefix},
     [INVITATION_CA] = {"CA", MEMBER | RENEWAL | APP | SERVICES, is_certificates},
     [INVITATION_ADDRESSES] = {"Addresses", MEMBER | APP | SERVICES, is_address_list},
@@ -169,9 +171,12 @@ static bool begins_with(struct rk_bytes text, const char *prefix)
     return text.size >= strlen(prefix) && memcmp(text.data, prefix, strlen(prefix)) == 0;
 }
 
-/* Older versions would ignore the prefix, and give all machines of the group one name. */
+/* Older versions would ignore these fields, and for example give all machines of a group one name. */
 static const char *version_of(struct rk_bytes body)
 {
+    if (begins_with(body, "{\"LocalChecks\"")) {
+        return VERSION_3;
+    }
     return begins_with(body, "{\"HostPrefix\"") ? VERSION_2 : VERSION_1;
 }
 

@@ -14,7 +14,8 @@
 enum { INVITATION_ADDRESS_SIZE = 272, INVITATION_GRANTS_SIZE = 20 << 10 };
 
 enum invitation_field {
-    INVITATION_HOST_PREFIX, /* of a group of machines; comes first, and makes the version 2 */
+    INVITATION_LOCAL_CHECKS, /* "true"; comes first, and makes the version 3 */
+    INVITATION_HOST_PREFIX,  /* of a group of machines; if it comes first, the version is 2 */
     INVITATION_CA,
     INVITATION_ADDRESSES, /* client addresses of the members, separated by commas */
     INVITATION_NAME,

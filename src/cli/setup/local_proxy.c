@@ -23,6 +23,7 @@ enum { REASON_SIZE = 400, COMMAND_LINE_SIZE = 4 * PATH_MAX };
 static const char unit_name[] = "raftkv-proxy.service";
 static const char drop_in_folder[] = "/etc/systemd/system/raftkv-proxy.service.d";
 static const char settings_name[] = "proxy.env";
+static const char checks_setting[] = "RAFTKV_PROXY_LOCAL_CHECKS";
 
 struct local_proxy {
     struct site *site;
@@ -140,6 +141,7 @@ static bool restart(struct local_proxy *proxy, const char *addresses)
     }
     (void)unsetenv("RAFTKV_PROXY_NODE"); /* these would override proxy.env */
     (void)unsetenv("RAFTKV_PROXY_PREFIX");
+    (void)unsetenv(checks_setting);
     errno = process_spawn(
         (const char *const[]){"/bin/sh", "-c", "echo $$ >\"$0\" && exec \"$@\"", pid.text,
                               program.text, "proxy", "--default-token-file", proxy->token.text,
@@ -242,6 +244,14 @@ static void name_recorded(const struct site *site, char ret[RK_NODE_NAME_SIZE_MA
     }
 }
 
+static bool has_local_checks(const struct site *site)
+{
+    char text[8];
+
+    return site_setting(site, settings_name, checks_setting, text, sizeof(text)) &&
+           strcmp(text, "true") == 0;
+}
+
 static void result_print(const struct local_proxy *proxy, const struct invitation *invitation)
 {
     const char *prefix = invitation->fields[INVITATION_HOST_PREFIX];
@@ -252,6 +262,10 @@ static void result_print(const struct local_proxy *proxy, const struct invitatio
             proxy->address, invitation->fields[INVITATION_GRANTS]);
     if (proxy->name[0] != '\0') {
         fprintf(out, "This machine is %s in the catalog.\n", proxy->name);
+    }
+    if (has_local_checks(proxy->site)) {
+        fprintf(out, "The proxy runs this machine's health checks%s.\n",
+                proxy->name[0] != '\0' ? "" : " once it has a name");
     }
     if (prefix != NULL) {
         fprintf(out,
@@ -289,11 +303,14 @@ bool local_proxy_set_up(struct site *site, const struct invitation *invitation, 
     } else if (!machine_name_claim(site, invitation, name, running_port, proxy.name)) {
         return false;
     }
+    /* An invitation without local checks leaves them on, because a firewall may depend on them. */
+    const bool adds_checks = fields[INVITATION_LOCAL_CHECKS] != NULL && !has_local_checks(site);
     const char *const settings[][2] = {
         {"PROXY_PORT", strchr(proxy.address, ':') + 1},
         {"PROXY_GRANTS", fields[INVITATION_GRANTS]},
         {"RAFTKV_PROXY_NODE", prefix == NULL && proxy.name[0] != '\0' ? proxy.name : NULL},
         {"RAFTKV_PROXY_PREFIX", prefix},
+        {adds_checks ? checks_setting : NULL, "true"},
         {NULL, NULL}};
     if (!site_edit(site, settings_name, SITE_PUBLIC, settings) ||
         !site_write(site, proxy.token.text, SITE_NODE_SECRET,
@@ -302,8 +319,8 @@ bool local_proxy_set_up(struct site *site, const struct invitation *invitation, 
         return false;
     }
     /* A running proxy follows the token file. Only one that has lost all members needs the new addresses. */
-    bool is_working =
-        is_there && strcmp(old_name, proxy.name) == 0 && responds(&proxy, "/readyz", reason);
+    bool is_working = is_there && !adds_checks && strcmp(old_name, proxy.name) == 0 &&
+                      responds(&proxy, "/readyz", reason);
     /* `enable` also loads a new drop-in. */
     if (site->uses_systemd &&
         !(user_separate(&proxy, &is_working) && systemctl(site, "enable", unit_name))) {

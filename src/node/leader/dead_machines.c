@@ -6,6 +6,7 @@
 #include "base/net/local_proxy.h"
 #include "node/leader/check_timers.h"
 #include "registry/endpoint.h"
+#include "registry/local.h"
 #include "registry/mark.h"
 #include "registry/report.h"
 
@@ -92,6 +93,7 @@ static void lost_add(struct dead_machines *machines, const struct registry_item 
         omap_put(&machines->lost,
                  &(struct omap_entry){.key = proxy->node,
                                       .value = registry_text(&proxy->record, REGISTRY_CHECK_NOTES),
+                                      .flags = registry_local_address(&root, proxy->node).size > 0,
                                       .create_index = index});
         machines->lost_count++;
         due_add(machines, proxy->node);
@@ -239,15 +241,19 @@ static void marks_write(struct dead_machines *machines, struct rk_bytes node, st
     }
     omap_item_read(item, &lost);
     const bool is_lost = is_still_lost(&root, &lost, &host);
-    if (is_lost && registry_check_status(&host) != REGISTRY_CRITICAL &&
+    const bool is_local = is_lost && lost.flags != 0; /* nobody probes such a host */
+    if (is_lost && !is_local && registry_check_status(&host) != REGISTRY_CRITICAL &&
         !has_successor(&root, &host, lost.value)) {
         return;
     }
     registry_walk_all(&walk, &root, REGISTRY_SERVICE, node);
     for (struct registry_item instance; is_lost && checks->size < REGISTRY_MARKS_SIZE_MAX &&
                                         registry_walk_next(&walk, &instance);) {
-        if (instance.modify_index < lost.create_index && !has_expired_check(&root, &instance)) {
-            registry_mark_put(checks, &root, &instance, REGISTRY_MARK_DEAD);
+        if (instance.modify_index < lost.create_index &&
+            (is_local || !has_expired_check(&root, &instance))) {
+            registry_mark_put(checks, &root, &instance, REGISTRY_MARK_DEAD,
+                              is_local ? registry_text(&host.record, REGISTRY_CHECK_ORIGIN)
+                                       : REGISTRY_BYTES(""));
         }
     }
     if (checks->size == 0) {

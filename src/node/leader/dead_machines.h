@@ -2,7 +2,7 @@
  * has its name again. See "Dead machines" in docs/internals/proxy.md.
  *
  * A machine has died if its proxy's check has expired, and then its host check has failed or another machine's proxy has its
- * address. The expired check is deleted, so every member remembers it for the case that it becomes the leader.
+ * address. With local checks, the expiry suffices. The expired check is deleted, so every member remembers it for the case that it becomes the leader.
  *
  * Thread: the node thread. */
 #ifndef RK_NODE_LEADER_DEAD_MACHINES_H
@@ -15,7 +15,8 @@
 struct dead_machines {
     struct proposals *proposals; /* borrowed */
     struct omap_heap heap;
-    struct omap lost; /* by host: the notes of the expired check, and the index of its removal */
+    /* By host: the notes of the expired check, the index of its removal, and in `flags` whether it had local checks. */
+    struct omap lost;
     uint32_t lost_count;
     struct omap due;               /* on the leader, the hosts that may need an entry */
     struct raft_entry_id proposed; /* the latest entry */

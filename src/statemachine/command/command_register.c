@@ -125,7 +125,14 @@ static uint32_t register_level(struct rk_bytes bytes)
 
     for (uint32_t i = 0; i < PARTS_COUNT && registry_part_take(&rest, &part); i++) {
     }
-    return registry_record_has(part, REGISTRY_SERVICE_PORTS) ? REGISTRY_PORTS_LEVEL : 0;
+    if (part.size > 0) {
+        return registry_record_has(part, REGISTRY_SERVICE_PORTS) ? REGISTRY_PORTS_LEVEL : 0;
+    }
+    /* A proxy's check is registered alone, and a batch of marks has the field in all or none. */
+    return registry_part_take(&rest, &part) && registry_part_take(&rest, &part) &&
+                   registry_record_has(part, REGISTRY_CHECK_LOCAL_TO)
+               ? REGISTRY_LOCAL_LEVEL
+               : 0;
 }
 
 static void refuse(const struct registry_fault *fault, struct sm_result *ret)

@@ -14,7 +14,7 @@ from mock_consul import Consul, write_snapshot
 RAFTKV, ADDRESS, WORK = sys.argv[1:]
 TOP = pathlib.Path(__file__).resolve().parents[3]
 TABLE = (TOP / "src/registry/fields.h").read_text().replace("\\\n", "")
-LAST_TAGS = {"NODE": 5, "SERVICE": 13, "CHECK": 36}  # the highest tags that have a feature level
+LAST_TAGS = {"NODE": 5, "SERVICE": 13, "CHECK": 37}  # the highest tags that have a feature level
 
 
 def sample(group, duration="{}s".format):

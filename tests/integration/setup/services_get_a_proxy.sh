@@ -33,6 +33,7 @@ note "bad flags"
 refused 'repeat the flag' pipe m2 --service=web,mail
 refused 'sage' pipe m2 '--service=web --app=shop'
 refused 'sage' invite 2 --policy=jobs
+refused 'sage' pipe m2 '--app=shop --local-checks'
 refused 'missing' pipe m2 '--service=web --policy=missing'
 refused 'needs an invitation with --service' pipe m3 --app=shop --port 1
 
@@ -102,6 +103,17 @@ wait_for 20 "the proxy to exit" port_is_free "$PORT"
 pipe m2 "$all" || fail "cannot repeat the pipe"
 expect 200 GET kv/config/mail/a
 expect 200 PUT "session/renew/$session"
+
+note "local checks restart the proxy once, and stay on"
+pipe m2 "$all --local-checks" || fail "cannot add local checks"
+grep -q '^raftkv-invitation 3 ' invitation || fail "an older join would ignore the flag"
+wait_for 20 "local checks" grep -q "running this machine's checks" m2/proxy.log
+pid=$(cat m2/proxy.pid)
+for flags in "$all --local-checks" "$all"; do
+    pipe m2 "$flags" >said || fail "cannot repeat the pipe"
+    grep -q "runs this machine's health checks" said || fail "local checks have ended"
+    [ "$(cat m2/proxy.pid)" = "$pid" ] || fail "the proxy was restarted"
+done
 
 note "a proxy without a name gets one only on request"
 sed -i /RAFTKV_PROXY_NODE/d m2/proxy.env
