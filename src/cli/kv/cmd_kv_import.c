@@ -121,6 +121,13 @@ static bool values_are_valid(struct importing *importing, struct rk_bytes docume
     return precheck_end(&precheck);
 }
 
+/* A transaction is also rolled back if its response, which repeats the keys, could be too large. */
+static bool may_be_too_large(const struct kv_batch *batch, const struct client_response *response)
+{
+    return response->status == HTTP_STATUS_CONTENT_TOO_LARGE ||
+           (response->status == HTTP_STATUS_CONFLICT && batch->size > RK_COMMAND_SIZE_MAX / 2);
+}
+
 /* The first attempt is greedy, and is sent only if it takes the whole file. After it, batches have a size that every server
  * and proxy accepts. If the server still finds one too large, the next call writes the first half of its entries. */
 static enum cli_exit batch_write(struct importing *importing)
@@ -138,8 +145,7 @@ static enum cli_exit batch_write(struct importing *importing)
     call.request.body = kv_batch_finish(batch);
     if (is_sent && undo_log_send(&importing->undo, &call, batch->ops_count)) {
         progress_show(&importing->progress, importing->undo.written);
-    } else if (!is_sent ||
-               (batch->is_greedy && call.response.status == HTTP_STATUS_CONTENT_TOO_LARGE)) {
+    } else if (!is_sent || (batch->is_greedy && may_be_too_large(batch, &call.response))) {
         batch->is_greedy = false;
         batch->ops_max = KV_BATCH_OPS_PORTABLE;
         kv_file_seek(&importing->file, start);

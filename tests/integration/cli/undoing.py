@@ -125,6 +125,12 @@ def test_import_falls_back_to_small_transactions() -> None:
     assert not keys.keys() & live().keys()
 
 
+def test_import_falls_back_if_the_response_would_be_too_large() -> None:
+    keys = folder("k" * 2000, "v", TXN_OPS_MAX)
+    load(keys)
+    assert keys.keys() <= live().keys()
+
+
 def test_undo_names_the_narrowest_scope() -> None:
     store({"a/b/x": "old", "a/bc": "old", "other": "old"})
     before = state()
