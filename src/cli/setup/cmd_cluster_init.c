@@ -1,4 +1,5 @@
 /* raftkv cluster init. Each step finds out from the files whether it is done, so the command can be repeated. */
+#include <inttypes.h>
 #include <string.h>
 
 #include "base/limits.h"
@@ -15,7 +16,7 @@
 
 enum { REASON_SIZE = 512 };
 
-/* Exists from the first change of a --restore until its end. */
+/* Exists from the first change of a --restore until its end, and has the digest of the backup. */
 static const char restore_marker[] = "restore-unfinished";
 
 struct init {
@@ -24,6 +25,7 @@ struct init {
     const char *source; /* that folder, or the copy in --private */
     bool restores;
     struct first_data backup;
+    char digest[24];
     bool is_log_unused; /* known only if `restores` */
     bool keeps_data;
     struct path ca;
@@ -34,7 +36,7 @@ struct init {
 static bool restore_mark(const struct init *init)
 {
     return !init->restores || site_write(&init->site, site_path(&init->site, restore_marker).text,
-                                         SITE_PUBLIC, rk_bytes_of(""));
+                                         SITE_PUBLIC, rk_bytes_of(init->digest));
 }
 
 /* A second cluster with the same CA and token would be accepted by the first one's clients. */
@@ -144,20 +146,25 @@ static bool restore_check(struct init *init, const char *backup)
 {
     const struct site *site = &init->site;
     const struct path marker = site_path(site, restore_marker);
-    const bool is_resumed = path_exists(marker.text);
+    const bool is_interrupted = path_exists(marker.text);
+    char digest[sizeof(init->digest)];
 
     if (backup == NULL) {
-        if (is_resumed) {
+        if (is_interrupted) {
             cli_note(site->cli,
                      "a restore was interrupted; repeat it with --restore BACKUP, or delete %s to "
                      "go on without the backup",
                      marker.text);
         }
-        return !is_resumed;
+        return !is_interrupted;
     }
     if (!first_data_check(site, backup, init->source, &init->backup)) {
         return false;
     }
+    (void)snprintf(init->digest, sizeof(init->digest), "%016" PRIx64,
+                   init->backup.source.summary.file_digest);
+    const bool is_resumed =
+        process_read_line(marker.text, digest, sizeof(digest)) && strcmp(digest, init->digest) == 0;
     /* A node that starts without its data waits to join, and leaves an empty log. The keys to read it are loaded now. */
     init->is_log_unused = member_files_exist(site) && single_node_is_unused(site);
     if (member_files_exist(site) && has_data(init) && !is_resumed) {

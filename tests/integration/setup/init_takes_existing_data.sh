@@ -74,6 +74,8 @@ RAFTKV_DNS_LISTEN=$NET.1:8500 refused . init 1 --restore old.rkb # the port is t
 [ -e m1/data/raft.db ] || fail "the interrupted restore has left no data"
 refused 'a restore was interrupted' init 1
 init 1 --restore old.rkb >/dev/null || fail "the restore"
+on m1 snapshot save other.rkb >/dev/null && touch m1/restore-unfinished || fail "no backup"
+refused 'already has data' init 1 --restore other.rkb # and the node keeps running
 expect_keys m1
 expect_restored_backups "$WORK/elsewhere"
 expect_higher_fence m1
