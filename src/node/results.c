@@ -40,7 +40,7 @@ static void apply_entries(struct node *node, struct apply_run run)
         frame.body = is_command ? node_hook_command(node, frame.body) : frame.body;
 #endif
         if (is_command) {
-            dead_machines_applying(&node->check_expiry.machines, frame.index, frame.body);
+            dead_machines_applying(&node->check_expiry.machines, id, frame.body);
         }
         sm_result_init(&result);
         apply_entry(&node->applier, &frame, &result);

@@ -76,12 +76,13 @@ bool proxy_name_is_elsewhere(const struct proxy_addresses *addresses)
            !addresses->is_local(addresses->host);
 }
 
-/* Only the stored address tells a machine that has rebooted from a successor with its name and address. */
+/* Only the stored address tells a machine that has rebooted from a successor with its name and address. Without a file, there is
+ * no evidence of a successor. */
 const char *proxy_name_claim(const struct proxy_name *name, const struct proxy_addresses *addresses)
 {
-    const bool was_here =
-        *addresses->stored != '\0' && (strcmp(addresses->stored, addresses->current) == 0 ||
-                                       addresses->is_local(addresses->stored));
+    const bool was_here = !name->has_file || (*addresses->stored != '\0' &&
+                                              (strcmp(addresses->stored, addresses->current) == 0 ||
+                                               addresses->is_local(addresses->stored)));
 
     if (proxy_name_is_elsewhere(addresses) ||
         (!was_here && name->has_displaced && *addresses->host != '\0')) {

@@ -19,9 +19,10 @@ enum proxy_name_step {
     PROXY_NAME_YIELD,   /* another machine has the name */
 };
 
-/* Zero-initialize it, and set `boot`. */
+/* Zero-initialize it, and set `boot` and `has_file`. */
 struct proxy_name {
     struct boot boot;
+    bool has_file; /* the store outlasts the process */
     char seen[PROXY_NOTES_SIZE];
     char sent[PROXY_NOTES_SIZE];
     uint64_t fresh_ms; /* of the last call with `is_fresh` */

@@ -109,6 +109,7 @@ void proxy_registrations_init(struct proxy *proxy, const char *members_file)
     }
     (void)snprintf(path, sizeof(path), "%s.registrations", members_file);
     proxy->saver = file_read(proxy, path) ? proxy_saver_new(proxy->cli, path, 0600) : NULL;
+    proxy->identity.has_file = proxy->saver != NULL;
 }
 
 void proxy_registrations_save(struct proxy *proxy)

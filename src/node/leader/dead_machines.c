@@ -115,19 +115,20 @@ static void reports_follow(struct dead_machines *machines, raft_index index, str
 }
 
 /* Each loss marks an instance only once. A later leader must not undo a registration that has removed the mark. */
-static void marks_follow(struct dead_machines *machines, struct registry_registration registration)
+static void marks_follow(struct dead_machines *machines, raft_term term,
+                         struct registry_registration registration)
 {
     struct registry_item first;
     struct rk_bytes record;
 
     if (registry_check_next(&registration.checks, &first.id, &record) &&
         registry_check_is_mark(&first, REGISTRY_MARK_DEAD) &&
-        !context_is_leader(machines->proposals->context)) {
+        !context_leads_in(machines->proposals->context, term)) {
         lost_forget(machines, registration.node);
     }
 }
 
-void dead_machines_applying(struct dead_machines *machines, raft_index index,
+void dead_machines_applying(struct dead_machines *machines, struct raft_entry_id id,
                             struct rk_bytes command)
 {
     struct sm_command decoded;
@@ -140,9 +141,9 @@ void dead_machines_applying(struct dead_machines *machines, raft_index index,
         return;
     }
     if (decoded.type == SM_COMMAND_CHECK_REPORT) {
-        reports_follow(machines, index, decoded.reports);
+        reports_follow(machines, id.index, decoded.reports);
     } else {
-        marks_follow(machines, decoded.registration);
+        marks_follow(machines, id.term, decoded.registration);
     }
     /* The maps have no other readers, so their retired nodes are freed at once. */
     (void)omap_heap_reclaim(&machines->heap, machines->heap.version, UINT32_MAX);
@@ -295,8 +296,9 @@ static bool host_examine(struct dead_machines *machines, struct rk_bytes node)
     if (proxy_get(&root, node, &proxy)) {
         removals_write(&root, node, &bytes);
         command.reports = rk_buf_bytes(&bytes);
-    } else if (feature_support(proposals->context, proposals->peers, DEAD_MARKS_LEVEL) !=
-               FEATURE_UNSUPPORTED) {
+    } else if (sm_feature_level(proposals->context->sm) >= DEAD_MARKS_LEVEL ||
+               feature_support(proposals->context, proposals->peers, DEAD_MARKS_LEVEL) ==
+                   FEATURE_SUPPORTED) {
         marks_write(machines, node, &bytes);
         command =
             (struct sm_command){.type = SM_COMMAND_CATALOG_REGISTER,
@@ -321,8 +323,11 @@ static bool host_examine(struct dead_machines *machines, struct rk_bytes node)
 
 uint64_t dead_machines_deadline_ms(const struct dead_machines *machines)
 {
-    return machines->due.root != NULL &&
-                   context_may_propose(machines->proposals->context, machines->proposed)
+    const struct node_context *context = machines->proposals->context;
+
+    /* A leader that is still replaying its log would judge an old state. */
+    return machines->due.root != NULL && context_may_propose(context, machines->proposed) &&
+                   context_has_applied_earlier_terms(context)
                ? machines->retry_ms
                : UINT64_MAX;
 }

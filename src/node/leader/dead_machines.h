@@ -26,8 +26,8 @@ struct dead_machines {
 void dead_machines_open(struct dead_machines *machines, struct proposals *proposals);
 void dead_machines_close(struct dead_machines *machines);
 
-/* Must be called on every member before it applies the command of the entry `index`. */
-void dead_machines_applying(struct dead_machines *machines, raft_index index,
+/* Must be called on every member before it applies the command of the entry `id`. */
+void dead_machines_applying(struct dead_machines *machines, struct raft_entry_id id,
                             struct rk_bytes command);
 
 /* On the leader: takes each check that has changed, and all checks at the start of a term. */

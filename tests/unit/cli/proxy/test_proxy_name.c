@@ -174,6 +174,10 @@ START_TEST(claim_tells_a_successor_from_a_machine_that_returns)
     for (size_t i = 0; i < RK_COUNT_OF(cases); i++) {
         struct proxy_name name = name_new();
         (void)proxy_name_judge(&name, cases[i].notes, HERE, true, 1);
+        const bool is_elsewhere = proxy_name_is_elsewhere(&cases[i].addresses);
+        ck_assert_str_eq(proxy_name_claim(&name, &cases[i].addresses),
+                         is_elsewhere ? cases[i].claim : "none");
+        name.has_file = true;
         ck_assert_str_eq(proxy_name_claim(&name, &cases[i].addresses), cases[i].claim);
     }
 }

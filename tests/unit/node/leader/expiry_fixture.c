@@ -55,7 +55,9 @@ void apply(const struct sm_command *command)
     catch_up();
     rk_buf_init(&bytes, RK_COMMAND_SIZE_MAX);
     sm_command_encode(command, &bytes);
-    dead_machines_applying(&expiry.machines, ++harness.index, rk_buf_bytes(&bytes));
+    dead_machines_applying(&expiry.machines,
+                           (struct raft_entry_id){context.view.hard_state.term, ++harness.index},
+                           rk_buf_bytes(&bytes));
     (void)sm_do(harness.sm, harness.index, command);
     note_applied(context.view.hard_state.term, harness.index, rk_buf_bytes(&bytes));
     rk_buf_done(&bytes);
@@ -70,11 +72,19 @@ void commit(void)
     rk_buf_reset(&entry);
 }
 
+void commit_in(raft_term term)
+{
+    dead_machines_applying(&expiry.machines, (struct raft_entry_id){term, harness.index + 1},
+                           rk_buf_bytes(&entry));
+    commit();
+}
+
 void turn(void)
 {
     for (bool is_due = true; is_due;) {
         catch_up();
         context.last_applied = harness.index;
+        context.applied_term = context.view.hard_state.term;
         check_expiry_turn(&expiry);
         if (entry.size == 0) {
             dead_machines_turn(&expiry.machines);

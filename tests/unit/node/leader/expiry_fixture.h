@@ -34,7 +34,8 @@ void note_registration(const char *id);
 /* Reports the entries that the harness has applied, and begins a new term with an empty entry. */
 void catch_up(void);
 void apply(const struct sm_command *command);
-void commit(void); /* applies the proposed entry */
+void commit(void);              /* applies the proposed entry */
+void commit_in(raft_term term); /* the same for an entry of an earlier term */
 
 void turn(void);           /* runs iterations until none is due */
 void pass_ms(uint32_t ms); /* runs iterations only at the deadlines that the module sets */

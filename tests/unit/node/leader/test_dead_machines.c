@@ -175,12 +175,31 @@ START_TEST(next_leader_finishes_what_the_log_has_refused)
 }
 END_TEST
 
+START_TEST(replayed_marks_settle_the_loss)
+{
+    machine_start(HERE "boot a.");
+    pass_ms(20000);
+    is_committing = false;
+    host_report(REGISTRY_CRITICAL);
+    context.view.hard_state.term++; /* the marks are now an entry of an earlier term */
+    commit_in(context.view.hard_state.term - 1);
+    is_committing = true;
+    enroll("a", PROBED);
+    begin_term();
+    host_report(REGISTRY_PASSING);
+    ck_assert_uint_eq(offered(), 1);
+}
+END_TEST
+
 START_TEST(older_members_get_no_marks)
 {
     machine_start(HERE "boot a.");
     support = _i == 0 ? FEATURE_UNSUPPORTED : FEATURE_UNCONFIRMED;
+    if (_i == 2) { /* then a member that is down cannot be older */
+        apply(&(struct sm_command){.type = SM_COMMAND_FEATURE_LEVEL, .feature_level.level = 14});
+    }
     machine_dies_and_its_address_answers();
-    ck_assert_uint_eq(offered(), _i == 0 ? 3 : 0);
+    ck_assert_uint_eq(offered(), _i == 2 ? 0 : 3);
 }
 END_TEST
 
@@ -220,7 +239,8 @@ TEST_SUITE(dead_machines)
     tcase_add_test(tcase, first_proxy_of_a_machine_leaves_its_instances_alone);
     tcase_add_loop_test(tcase, only_another_boot_at_the_same_address_is_a_successor, 0, 14);
     tcase_add_test(tcase, next_leader_finishes_what_the_log_has_refused);
-    tcase_add_loop_test(tcase, older_members_get_no_marks, 0, 2);
+    tcase_add_test(tcase, replayed_marks_settle_the_loss);
+    tcase_add_loop_test(tcase, older_members_get_no_marks, 0, 3);
     tcase_add_test(tcase, expired_instance_returns_with_its_own_update);
     tcase_add_test(tcase, many_instances_take_several_entries);
 }
