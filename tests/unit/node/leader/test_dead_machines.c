@@ -1,6 +1,7 @@
 /* Once a machine with a named proxy has died, an answer at its address does not bring its instances back. */
 #include "base/net/local_proxy.h"
 #include "node/propose/feature_level.h"
+#include "registry/local.h"
 #include "unit/node/leader/expiry_fixture.h"
 
 #define HERE    "10.1.1.7 via 10.1.1.7, "
@@ -229,6 +230,69 @@ START_TEST(many_instances_take_several_entries)
 }
 END_TEST
 
+/* Renews the proxy's check, with or without local checks. */
+static void renew(bool is_local)
+{
+    const struct http_field headers[] = {{PROXY_LOCAL_HEADER, PROXY_LOCAL_ON}};
+
+    harness.headers = headers;
+    harness.headers_count = is_local;
+    ck_assert_uint_eq(put("/v1/agent/check/pass/" PROXY_CHECK "?node=h", "")->status, 200);
+    harness.headers_count = 0;
+    turn();
+}
+
+static enum registry_runner runner_of(const char *id)
+{
+    const struct registry_root root = sm_registry(context.sm);
+    const struct registry_item check = check_of(id);
+
+    return registry_check_runner(&root, &check);
+}
+
+START_TEST(machine_with_local_checks_dies_with_its_proxy)
+{
+    machine_start(HERE "boot a.");
+    renew(true);
+    ck_assert(runner_of("a") == REGISTRY_RUN_BY_PROXY);
+    ck_assert(runner_of(REGISTRY_HOST_CHECK) == REGISTRY_RUN_BY_PROXY);
+    pass_ms(2 * PROXY_CHECK_TTL_MS + 1000);
+    ck_assert_uint_eq(offered(), 0);
+    ck_assert(runner_of("a") == REGISTRY_RUN_BY_NOBODY);
+    ck_assert(runner_of(REGISTRY_HOST_CHECK) == REGISTRY_RUN_BY_NOBODY);
+    enroll("a", PROBED);
+    ck_assert(offered() == 1 && runner_of("a") == REGISTRY_RUN_BY_MEMBERS);
+    claim("h", HERE "boot a.", "none");
+    ck_assert_uint_eq(offered(), 3);
+}
+END_TEST
+
+START_TEST(renewal_without_local_checks_returns_them_to_the_members)
+{
+    machine_start(HERE "boot a.");
+    renew(true);
+    renew(false);
+    ck_assert(runner_of("a") == REGISTRY_RUN_BY_MEMBERS);
+    pass_ms(2 * PROXY_CHECK_TTL_MS + 1000);
+    ck_assert_uint_eq(offered(), 3);
+}
+END_TEST
+
+START_TEST(members_check_a_machine_with_too_many_checks)
+{
+    char id[16];
+
+    machine_start(HERE "boot a.");
+    renew(true);
+    for (int i = 4; i <= REGISTRY_LOCAL_CHECKS_MAX; i++) { /* it has four */
+        quick_assert(runner_of("a") == REGISTRY_RUN_BY_PROXY);
+        (void)snprintf(id, sizeof(id), "more%d", i);
+        enroll(id, PROBED);
+    }
+    ck_assert(runner_of("a") == REGISTRY_RUN_BY_MEMBERS);
+}
+END_TEST
+
 TEST_SUITE(dead_machines)
 {
     tcase_add_checked_fixture(tcase, setup, teardown);
@@ -242,5 +306,8 @@ TEST_SUITE(dead_machines)
     tcase_add_test(tcase, replayed_marks_settle_the_loss);
     tcase_add_loop_test(tcase, older_members_get_no_marks, 0, 3);
     tcase_add_test(tcase, expired_instance_returns_with_its_own_update);
+    tcase_add_test(tcase, machine_with_local_checks_dies_with_its_proxy);
+    tcase_add_test(tcase, renewal_without_local_checks_returns_them_to_the_members);
+    tcase_add_test(tcase, members_check_a_machine_with_too_many_checks);
     tcase_add_test(tcase, many_instances_take_several_entries);
 }
