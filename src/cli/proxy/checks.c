@@ -16,7 +16,7 @@ enum {
     LIST_MS = 2000,
     PAUSE_MS = 100,  /* between two listings that changes have caused */
     STALL_MS = 1000, /* an iteration this late means that the process was paused */
-    QUIET_MS = 5000, /* for which a refusal is not logged, because the name may be on its way */
+    QUIET_MS = 5000, /* for which a refusal is not logged, as while the name moves */
 };
 
 struct proxy_checks {
@@ -111,7 +111,10 @@ static void probes_start(struct proxy_checks *checks, uint64_t now_ms)
 static void listing_note(struct proxy_checks *checks, uint32_t status, struct rk_bytes why,
                          uint64_t now_ms)
 {
-    if (status == checks->noted_status ||
+    if (status == HTTP_STATUS_OK || status == 0) {
+        checks->quiet_until_ms = now_ms + QUIET_MS;
+    }
+    if (status == 0 || status == checks->noted_status ||
         (status != HTTP_STATUS_OK && now_ms < checks->quiet_until_ms)) {
         return;
     }
@@ -145,11 +148,9 @@ static void listing_take(struct proxy_checks *checks, const struct proxy_answer 
         rules_set(checks);
         checks->probe_due_ms = 0;
     }
-    if (status != 0) {
-        listing_note(checks, status,
-                     is_old_member ? rk_bytes_of("a member is too old for local checks") : line,
-                     now_ms);
-    }
+    listing_note(checks, status,
+                 is_old_member ? rk_bytes_of("a member is too old for local checks") : line,
+                 now_ms);
 }
 
 static void report_send(struct proxy_checks *checks)
