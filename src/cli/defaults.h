@@ -43,6 +43,8 @@ bool defaults_host_name(const char *prefix, char ret[RK_NODE_NAME_SIZE_MAX + 1])
  * Returns NULL if there is no name. proxy.env and the host name are read once, and the result is static. */
 const char *defaults_machine_name(const char *beside);
 
+#define DEFAULTS_LOCAL_CHECKS "RAFTKV_PROXY_LOCAL_CHECKS" /* "true" stands for --local-checks */
+
 /* Copies the variable `name`, or else that setting of the proxy.env next to the file `beside`, which may be NULL. Stores "" if
  * neither has it. */
 void defaults_proxy_setting(const char *beside, const char *name, char *ret, size_t ret_size);

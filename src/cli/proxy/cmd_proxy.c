@@ -145,10 +145,10 @@ static enum cli_exit checks_open(struct loop *loop, struct cli *cli, const struc
     char text[RK_NETWORKS_MAX * 64];
     struct rk_networks allowed = {.count = 0};
 
-    defaults_proxy_setting(args->members_file, "RAFTKV_PROXY_LOCAL_CHECKS", text, sizeof(text));
+    defaults_proxy_setting(args->members_file, DEFAULTS_LOCAL_CHECKS, text, sizeof(text));
     if (!args_has(args, ARGS_LOCAL_CHECKS) && strcmp(text, "true") != 0) {
         if (*text != '\0' && strcmp(text, "false") != 0) {
-            return cli_fail(cli, CLI_USAGE, "RAFTKV_PROXY_LOCAL_CHECKS: expected true or false");
+            return cli_fail(cli, CLI_USAGE, DEFAULTS_LOCAL_CHECKS ": expected true or false");
         }
         return args->check_targets == NULL
                    ? CLI_DONE

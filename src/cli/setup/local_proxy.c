@@ -23,7 +23,6 @@ enum { REASON_SIZE = 400, COMMAND_LINE_SIZE = 4 * PATH_MAX };
 static const char unit_name[] = "raftkv-proxy.service";
 static const char drop_in_folder[] = "/etc/systemd/system/raftkv-proxy.service.d";
 static const char settings_name[] = "proxy.env";
-static const char local_checks_variable[] = "RAFTKV_PROXY_LOCAL_CHECKS";
 
 struct local_proxy {
     struct site *site;
@@ -141,7 +140,7 @@ static bool restart(struct local_proxy *proxy, const char *addresses)
     }
     (void)unsetenv("RAFTKV_PROXY_NODE"); /* these would override proxy.env */
     (void)unsetenv("RAFTKV_PROXY_PREFIX");
-    (void)unsetenv(local_checks_variable);
+    (void)unsetenv(DEFAULTS_LOCAL_CHECKS);
     errno = process_spawn(
         (const char *const[]){"/bin/sh", "-c", "echo $$ >\"$0\" && exec \"$@\"", pid.text,
                               program.text, "proxy", "--default-token-file", proxy->token.text,
@@ -248,7 +247,7 @@ static bool has_local_checks(const struct site *site)
 {
     char text[8];
 
-    return site_setting(site, settings_name, local_checks_variable, text, sizeof(text)) &&
+    return site_setting(site, settings_name, DEFAULTS_LOCAL_CHECKS, text, sizeof(text)) &&
            strcmp(text, "true") == 0;
 }
 
@@ -310,7 +309,7 @@ bool local_proxy_set_up(struct site *site, const struct invitation *invitation, 
         {"PROXY_GRANTS", fields[INVITATION_GRANTS]},
         {"RAFTKV_PROXY_NODE", prefix == NULL && proxy.name[0] != '\0' ? proxy.name : NULL},
         {"RAFTKV_PROXY_PREFIX", prefix},
-        {adds_checks ? local_checks_variable : NULL, "true"},
+        {adds_checks ? DEFAULTS_LOCAL_CHECKS : NULL, "true"},
         {NULL, NULL}};
     if (!site_edit(site, settings_name, SITE_PUBLIC, settings) ||
         !site_write(site, proxy.token.text, SITE_NODE_SECRET,
