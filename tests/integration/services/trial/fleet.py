@@ -110,7 +110,7 @@ class Fleet(Model):
 
     def delegate(self, label, port, way, check, laptop, proxy):
         """A laptop registers a program of another machine."""
-        owner = self.laptops[laptop] = Machine(laptop, laptop, self.raftkv, proxy == "proxy")
+        owner = self.laptops[laptop] = Machine(laptop, laptop, self.raftkv, proxy)
         owner.boot()
         self.programs[label, port] = Program(self.machines[label], port, "api", way, check, "fixed", owner)
         self.start(self.programs[label, port])
@@ -181,7 +181,7 @@ class Fleet(Model):
         return [program for program in self.programs.values() if program.machine is machine]
 
     def provision(self, label, proxy):
-        self.machines[label] = Machine(label, label, self.raftkv, proxy == "proxy")
+        self.machines[label] = Machine(label, label, self.raftkv, proxy)
         self.machines[label].boot()
         self.change(self.machines[label])
 
@@ -228,7 +228,7 @@ class Fleet(Model):
         self.change(old)
         del self.machines[label]
         self.address_reused(old, buried)
-        machine = self.machines[new] = Machine(new, new, self.raftkv, proxy == "proxy")
+        machine = self.machines[new] = Machine(new, new, self.raftkv, proxy)
         machine.address, self.changed[machine] = old.address, self.burst
         machine.boot()
         for program in self.programs_of(old):
@@ -241,7 +241,7 @@ class Fleet(Model):
         """Boots a copy of the disk. Only a proxy keeps two machines with one name apart."""
         original = self.machines[label]
         clone = self.machines[new] = Machine(new, original.name if original.has_proxy else new, self.raftkv,
-                                             original.has_proxy)
+                                             original.kind)
         for file in original.disk.glob("*.registrations"):
             shutil.copy2(file, clone.disk)
         for program in self.programs_of(original):

@@ -65,7 +65,7 @@ class Instance:
     def __str__(self):
         program = self.program
         return (f"{self.id} on {program.machine.label} at {self.addresses[-1]}:{program.port} "
-                f"({program.way}, check {program.check}{', proxy' if program.owner.has_proxy else ''})")
+                f"({program.way}, check {program.check}, {program.owner.kind})")
 
 
 class Model:
@@ -150,9 +150,10 @@ class Model:
 
     def buriable(self, machine, successor_has_proxy):
         """Returns the instances that must stay out if a new machine gets the address now. The cluster knows
-        of the death if the host check has had time to fail, or else from the successor's proxy."""
+        of the death if the host check has had time to fail, from the successor's proxy, or from the silence
+        of a proxy with local checks."""
         if (not machine.has_proxy or self.shares_name(machine) or self.changed.get(machine) == self.burst
-                or (machine.is_online and not successor_has_proxy)):
+                or (machine.is_online and not successor_has_proxy and machine.kind != "local")):
             return []
         return [each for each in self.on(machine) if each.has_responded and each.touched < self.burst
                 and not each.program.is_foreign and not each.is_lost and not each.is_succeeded]

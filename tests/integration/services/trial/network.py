@@ -40,10 +40,12 @@ def namespaces_enter(files):
 
 
 class Machine:
-    """`label` is unique. `name` is the host name and the proxy's name, which a clone shares."""
+    """`label` is unique. `name` is the host name and the proxy's name, which a clone shares.
+    The `kind` is plain, proxy, or local for a proxy that runs the checks."""
 
-    def __init__(self, label, name, raftkv=None, has_proxy=False):
-        self.label, self.name, self.raftkv, self.has_proxy = label, name, raftkv, has_proxy
+    def __init__(self, label, name, raftkv=None, kind="plain"):
+        self.label, self.name, self.raftkv, self.kind = label, name, raftkv, kind
+        self.has_proxy = kind != "plain"
         self.address, self.disk, self.proxy = next(ADDRESSES), Path(label).absolute(), None
         self.is_on, self.is_online, self.namespaces = False, False, []
         self.disk.mkdir()
@@ -69,8 +71,10 @@ class Machine:
         self.configure()
         if self.has_proxy:
             flags = ["--node", self.name, "--members-file", str(self.disk / "members")]
+            flags += ["--local-checks"] * (self.kind == "local")
             self.proxy = Proxy(self.raftkv, self.disk, MEMBERS, flags)
             self.proxy.client, self.proxy.log_path = "127.0.0.1:8500", f"{self.label}.log"
+            del self.proxy.environment["RK_LOOPBACK_ONLY"]  # as for the members
             with self.entered():
                 self.proxy.__enter__()
 

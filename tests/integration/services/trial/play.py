@@ -22,7 +22,7 @@ WEIGHTS = {"provision": 4, "deploy": 10, "redeploy": 6, "crash": 4, "stop": 2, "
            "promote": 3, "delegate": 2, "leave": 8, "halt": 2, "boot": 3, "reboot": 3, "clone": 3, "move": 3,
            "cut": 2, "reconnect": 6, "reset": 1, "elect": 2, "restore": 2, "reuse": 4}
 MACHINES_MAX, PROGRAMS_MAX = 6, 4  # that are on, and on each machine
-CHECKS, PROXIES = ("http", "tcp", "none"), ("proxy", "plain")
+CHECKS, PROXIES = ("http", "tcp", "none"), ("proxy", "plain", "local")
 BOOTS = "same", "same", "moved", "replaced", "twin"
 WAYS = "curl", "curl-address", "register", "run", "run-direct"
 # Nothing outlives a trial, because it has its own process namespace.
@@ -53,7 +53,7 @@ def possible_events(fleet, number):
         if len(fleet.programs_of(machine)) < PROGRAMS_MAX:
             yield from [("deploy", label, port, ["web", "api"], WAYS, CHECKS, ["fixed", "new"])] * 4
             yield "deploy", label, port, ["database"], ["curl", "register"], ["http"], ["fixed"]
-            yield "delegate", label, port, ["curl", "register"], CHECKS, [f"l{number}"], PROXIES
+            yield "delegate", label, port, ["curl", "register"], CHECKS, [f"l{number}"], PROXIES[:2]
         drains = [state for key, state in fleet.drains.items() if key[0] == machine.label]
         if has_room and fleet.on(machine) and all(state is False for state in drains):
             yield "clone", label, [f"m{number}"]
