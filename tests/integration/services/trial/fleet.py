@@ -226,6 +226,7 @@ class Fleet(Model):
         if old.is_on:
             self.play("halt", label)
         self.change(old)
+        self.wiped(old)
         del self.machines[label]
         self.address_reused(old, buried)
         machine = self.machines[new] = Machine(new, new, self.raftkv, proxy)

@@ -68,6 +68,10 @@ class Judge:
             allowed |= {key[part] for each in expected for key in keys(each) if key[2] in each.unwatched}
             for extra in found[view] - allowed:
                 matches = [each for each in expected if extra in (key[part] for key in keys(each))]
+                # A clone moves the host of its name, and with it what a restore has brought back there.
+                names = [each.name for each in self.fleet.machines.values() if each.address == extra[-1]]
+                matches = matches or [each for each in expected if each.program.machine.name in names
+                                      and not each.is_running and each.edited == self.fleet.burst]
                 name = matches[-1] if matches else "an unknown instance"
                 yield 2, matches, f"{name} must not be offered as {extra}, but is by {view} at {node.name}"
 
