@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/crc32c.h"
 #include "base/frame.h"
 #include "base/heap.h"
 #include "base/min.h"
@@ -448,24 +449,31 @@ enum rk_status recover(const char *data_dir, const char *cluster_id, struct reco
 
 static const char origin_name[] = "rebuilt-from";
 
-static void origin_format(const struct recovering *recovering, const struct backup_source *backup,
+/* A repetition with other members must not pass for done, because it cannot change them. */
+static void origin_format(const struct recovering *recovering, const struct rebuild *rebuild,
                           char ret[ORIGIN_SIZE])
 {
     char cluster[CLUSTER_ID_TEXT_SIZE];
+    uint32_t members = 0;
 
+    for (uint32_t i = 0; i < rebuild->members_count; i++) {
+        const struct member *member = &rebuild->members[i];
+        members ^= rk_crc32c(rk_crc32c(0, member->name, strlen(member->name) + 1),
+                             member->peer_address, strlen(member->peer_address));
+    }
     cluster_id_format(recovering->membership.cluster, cluster);
-    (void)snprintf(ret, ORIGIN_SIZE, "%s %016" PRIx64 "\n", cluster, backup->summary.file_digest);
+    (void)snprintf(ret, ORIGIN_SIZE, "%s %016" PRIx64 " %08" PRIx32 "\n", cluster,
+                   rebuild->backup.summary.file_digest, members);
 }
 
 /* The file is written first. It counts only once the directory belongs to the cluster that it names. */
-static enum rk_status origin_write(struct recovering *recovering,
-                                   const struct backup_source *backup)
+static enum rk_status origin_write(struct recovering *recovering, const struct rebuild *rebuild)
 {
     const char *path = data_dir_path(recovering->dir, origin_name);
     char origin[ORIGIN_SIZE];
     FILE *file = fopen(path, "we");
 
-    origin_format(recovering, backup, origin);
+    origin_format(recovering, rebuild, origin);
     bool is_written =
         file != NULL && fputs(origin, file) >= 0 && fflush(file) == 0 && fsync(fileno(file)) == 0;
     is_written &= file != NULL && fclose(file) == 0;
@@ -474,9 +482,8 @@ static enum rk_status origin_write(struct recovering *recovering,
                : complaint_refuse_errno(&recovering->complaint, "cannot write rebuilt-from");
 }
 
-/* Succeeds if the directory's data began with this backup. */
-static enum rk_status origin_check(struct recovering *recovering,
-                                   const struct backup_source *backup)
+/* Succeeds if the directory's data began with this backup and these members. */
+static enum rk_status origin_check(struct recovering *recovering, const struct rebuild *rebuild)
 {
     const struct log_store *store = recovering->store;
     char found[ORIGIN_SIZE] = "";
@@ -490,7 +497,7 @@ static enum rk_status origin_check(struct recovering *recovering,
     const bool has_cluster = store->snapshots_count > 0 &&
                              membership_decode(store->snapshots[store->snapshots_count - 1].config,
                                                &recovering->membership) == RK_OK;
-    origin_format(recovering, backup, origin);
+    origin_format(recovering, rebuild, origin);
     recovering->ret->was_rebuilt = has_cluster && strcmp(found, origin) == 0;
     return recovering->ret->was_rebuilt
                ? RK_OK
@@ -554,7 +561,7 @@ static enum rk_status directory_fill(struct recovering *recovering, const struct
     /* A node that has waited to join a cluster leaves a database without entries. So does an interrupted rebuild. */
     if (store->bounds.last.index > 0 || store->snapshots_count > 0 ||
         high_water_mark(recovering->water)->last.index > 0) {
-        return origin_check(recovering, &rebuild->backup);
+        return origin_check(recovering, rebuild);
     }
     if (keyring_is_change_due() && log_store_set_erasing(recovering->store, true) != RK_OK) {
         return complaint_refuse(&recovering->complaint, RK_IO, "cannot record the encryption key");
@@ -566,7 +573,7 @@ static enum rk_status directory_fill(struct recovering *recovering, const struct
                                  recovering->complaint.text, recovering->complaint.text_size);
     }
     if (status == RK_OK) {
-        status = origin_write(recovering, &rebuild->backup);
+        status = origin_write(recovering, rebuild);
     }
     return status == RK_OK ? state_store(recovering, &rebuild->backup) : status;
 }

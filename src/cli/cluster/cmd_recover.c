@@ -126,8 +126,9 @@ static enum cli_exit rebuild_run(const struct cli *cli, const struct args *args)
     }
     enum rk_status status = backup_check(cli, args->from_snapshot, &disk, &rebuild.backup);
     if (status == RK_CONFLICT) {
-        cli_note(cli, "%s is encrypted; name a file that has its key with --encryption-key-file",
-                 args->from_snapshot);
+        cli_note(cli, "%s is encrypted, and %s", args->from_snapshot,
+                 args->encryption_key_file == NULL ? "needs --encryption-key-file"
+                                                   : "its key is not in that key file");
     }
     if (status == RK_OK) {
         /* The other commands only decrypt with the file. */

@@ -287,6 +287,7 @@ def test_data_is_never_overwritten():
             said = recover("two.rkb", node, None, *flags, statuses=(1,)).stderr
             check("already has data" in said, said)
     same(json.loads(recover("one.rkb", rebuilt, None, "--json").stdout)["changed"], False)
+    recover("one.rkb", rebuilt, f"n4={rebuilt.peer},n5={founded.peer}", statuses=(1,))
     # The record of another cluster's rebuild proves nothing about this directory.
     shutil.copy(f"{rebuilt.data_dir}/rebuilt-from", founded.data_dir)
     recover("one.rkb", founded, statuses=(1,))
