@@ -27,7 +27,8 @@ void kept_maintenance_warn(struct api_call *call, struct rk_bytes node, struct r
         access_shows(call->access, ACL_SERVICE, service)) {
         warning_add(call,
                     "the instance starts in maintenance mode, and is not offered to callers until "
-                    "you run `raftkv service maintenance ID off`, or `--host off` for its host");
+                    "you run `raftkv service maintenance ID off`, or `--host off` for its host, "
+                    "or until the maintenance reaches its end");
     }
 }
 
