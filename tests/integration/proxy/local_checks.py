@@ -312,6 +312,7 @@ def test_only_the_machine_itself_reaches_its_checks() -> None:
 
 
 def test_a_rollout_gets_its_evidence_from_the_proxy() -> None:
+    """The program only reloads, so its check never changes its status."""
     with World() as world:
         def raftkv(*words: str) -> list[str]:
             return [RAFTKV, "--addr", world.node.client, *words]
@@ -324,7 +325,8 @@ def test_a_rollout_gets_its_evidence_from_the_proxy() -> None:
         run("kv", "put", "web.yaml", "color: red")
         run("app", "set", "web", "--layer=web.yaml", "--steps=100%", "--bake=1s")
         words = raftkv("app", "run", "web", "--node=m", "--id=a", "--port=80", "--check=http:/",
-                       "--interval=1h", "--", "tail", "-f", "/dev/null")
+                       "--interval=1h", f"--file={world.folder}/web.json", "--reload-command=true",
+                       "--", "tail", "-f", "/dev/null")
         program = world.machine.run(subprocess.Popen, words, env=world.proxy.environment,
                                     stderr=subprocess.DEVNULL)
         world.callback(program.wait)
