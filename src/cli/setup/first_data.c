@@ -68,16 +68,17 @@ static bool settings_write(struct site *site, struct first_data *backup, const c
                      });
 }
 
-/* A new cluster starts at the highest level that its member supports. */
+/* The data keeps its level, as after an upgrade, so that the release that wrote the backup can still run it. Only an old backup
+ * is raised, to the level at which a new cluster's key history works best. */
 static uint32_t feature_level_read(const struct site *site)
 {
     char text[32];
     uint64_t level = 0;
 
     return site_setting(site, "raftkv.conf", "feature-level-max", text, sizeof(text)) &&
-                   rk_parse_u64(text, &level) == RK_OK && level < RK_FEATURE_LEVEL_MAX
+                   rk_parse_u64(text, &level) == RK_OK && level < HISTORY_LEVEL_MAX
                ? (uint32_t)level
-               : RK_FEATURE_LEVEL_MAX;
+               : HISTORY_LEVEL_MAX;
 }
 
 static bool directory_build(const struct site *site, const struct rebuild *rebuild,

@@ -44,10 +44,10 @@ def steps(gap_max):
 
 # -- cluster init --restore --
 
-def call(method, path, body=None):
+def call(method, path, body=None, private="private"):
     """Returns the status and the body, or 0 if the node does not respond."""
-    context = ssl.create_default_context(cafile="private/ca.pem")
-    token = Path("private/management.token").read_text().strip()
+    context = ssl.create_default_context(cafile=f"{private}/ca.pem")
+    token = Path(private, "management.token").read_text().strip()
     with contextlib.closing(http.client.HTTPSConnection(HOST, 8500, timeout=60, context=context)) as link:
         try:
             link.request(method, path, body, {"X-Consul-Token": token})
@@ -308,6 +308,14 @@ def test_bad_input_leaves_no_directory():
     for path, members, status, cause in cases:
         said = recover(path, node, members, statuses=(status,)).stderr
         check(cause in said and not os.path.exists(node.data_dir), said)
+
+
+def test_rebuild_keeps_the_feature_level_of_the_backup():
+    backup_make("upgraded.rkb", "1", ["--feature-level-max", "13"])
+    raftkv(*INIT, "--restore", "upgraded.rkb")
+    status = json.loads(call("GET", "/v1/status/node", private="m1/private")[1])
+    member_kill()
+    same(status["feature_level"], 13)
 
 
 def test_recover_is_interrupted():
