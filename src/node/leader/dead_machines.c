@@ -52,7 +52,37 @@ static void due_add(struct dead_machines *machines, struct rk_bytes node)
     }
 }
 
+/* Returns the hosts at the address of `host` one by one, and then an empty name. *count begins at 0. */
+static struct rk_bytes neighbor_next(const struct registry_root *root,
+                                     const struct registry_item *host, struct rk_bytes after,
+                                     uint32_t *count)
+{
+    const struct rk_bytes address = registry_text(&host->record, REGISTRY_CHECK_ORIGIN);
+
+    return (*count)++ < NEIGHBORS_MAX ? registry_endpoint_next_node(root, address, after)
+                                      : REGISTRY_BYTES("");
+}
+
 /* -- lost proxies -- */
+
+/* Whether the same boot of the machine has a proxy under another name. That proxy would never bring these instances back. */
+static bool is_renamed(const struct registry_root *root, const struct registry_item *proxy)
+{
+    struct rk_bytes name = REGISTRY_BYTES("");
+    struct registry_item host;
+    struct registry_item other;
+    const bool has_host = registry_host_check_get(root, proxy->node, &host);
+
+    for (uint32_t count = 0;
+         has_host && (name = neighbor_next(root, &host, name, &count)).size > 0;) {
+        if (!rk_bytes_equal(name, proxy->node) && proxy_get(root, name, &other) &&
+            rk_bytes_equal(registry_text(&other.record, REGISTRY_CHECK_NOTES),
+                           registry_text(&proxy->record, REGISTRY_CHECK_NOTES))) {
+            return true;
+        }
+    }
+    return false;
+}
 
 static void lost_forget(struct dead_machines *machines, struct rk_bytes node)
 {
@@ -89,7 +119,7 @@ static void lost_add(struct dead_machines *machines, const struct registry_item 
         }
     }
     lost_forget(machines, proxy->node);
-    if (machines->lost_count < LOST_MAX) {
+    if (machines->lost_count < LOST_MAX && !is_renamed(&root, proxy)) {
         omap_put(&machines->lost,
                  &(struct omap_entry){.key = proxy->node,
                                       .value = registry_text(&proxy->record, REGISTRY_CHECK_NOTES),
@@ -150,17 +180,6 @@ void dead_machines_applying(struct dead_machines *machines, struct raft_entry_id
 }
 
 /* -- successors -- */
-
-/* Returns the hosts at the address of `host` one by one, and then an empty name. *count begins at 0. */
-static struct rk_bytes neighbor_next(const struct registry_root *root,
-                                     const struct registry_item *host, struct rk_bytes after,
-                                     uint32_t *count)
-{
-    const struct rk_bytes address = registry_text(&host->record, REGISTRY_CHECK_ORIGIN);
-
-    return (*count)++ < NEIGHBORS_MAX ? registry_endpoint_next_node(root, address, after)
-                                      : REGISTRY_BYTES("");
-}
 
 /* The notes are "LOCAL via SOURCE, BOOT". Two boots cannot have one address at the same time, except behind NAT. The notes of an
  * older proxy lack the end of the boot. */

@@ -162,6 +162,17 @@ START_TEST(only_another_boot_at_the_same_address_is_a_successor)
 }
 END_TEST
 
+START_TEST(instances_of_a_former_name_outlast_a_reboot)
+{
+    machine_start(HERE "boot a.");
+    pass_ms(5000);
+    claim("renamed", HERE "boot a.", PROXY_CLAIM_NEW);
+    machine_dies_and_its_address_answers();
+    claim("renamed", HERE "boot b.", "none");
+    ck_assert_uint_eq(offered(), 3);
+}
+END_TEST
+
 START_TEST(next_leader_finishes_what_the_log_has_refused)
 {
     machine_start(HERE "boot a.");
@@ -302,6 +313,7 @@ TEST_SUITE(dead_machines)
     tcase_add_test(tcase, stopped_proxy_takes_nothing_out_until_its_machine_dies);
     tcase_add_test(tcase, first_proxy_of_a_machine_leaves_its_instances_alone);
     tcase_add_loop_test(tcase, only_another_boot_at_the_same_address_is_a_successor, 0, 14);
+    tcase_add_test(tcase, instances_of_a_former_name_outlast_a_reboot);
     tcase_add_test(tcase, next_leader_finishes_what_the_log_has_refused);
     tcase_add_test(tcase, replayed_marks_settle_the_loss);
     tcase_add_loop_test(tcase, older_members_get_no_marks, 0, 3);
