@@ -8,6 +8,7 @@
 #include "base/limits.h"
 #include "base/net/http_status.h"
 #include "base/text/typed.h"
+#include "cli/terminal.h"
 
 enum {
     VERSION_SIZE = 160,           /* approximate bytes of a version, without its key and value */
@@ -281,8 +282,11 @@ void undo_log_finish(struct undo_log *log, FILE *out)
         cli_note(log->cli, "keys of the last transaction, which may have been written too: %llu",
                  (unsigned long long)log->in_doubt);
     }
-    if (log->written + log->in_doubt > 0 && log->command.to_index > 0 &&
-        (is_interrupted || !log->omits_revert) && !(log->has_no_history && log->lacks_changes)) {
+    /* Scripts may take anything on standard error for a failure, and a plain `kv revert` undoes a single transaction. */
+    const bool is_silent = log->may_be_silent && log->written == log->total && !is_interrupted &&
+                           terminal_behind(log->cli->err) == NULL;
+    if (log->written + log->in_doubt > 0 && log->command.to_index > 0 && !is_silent &&
+        !(log->has_no_history && log->lacks_changes)) {
         revert_report(log, is_interrupted ? NULL : out);
     }
     if (log->abort_pipe[0] != 0) {

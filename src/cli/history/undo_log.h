@@ -21,7 +21,7 @@ struct undo_log {
     uint64_t first_index; /* of the first transaction, or 0 */
     json_t *changes;      /* the position among the writes of each key that changes */
     bool lacks_changes;   /* set by the caller if it cannot name all of them */
-    bool omits_revert;    /* set by the caller; a signal overrides it */
+    bool may_be_silent;   /* set by the caller: after a success, only a terminal gets the revert */
     json_t *history;      /* the settings of the history, or NULL if they are unknown */
     bool has_no_history;
     uint64_t size;           /* estimated bytes that the changes add to the history */

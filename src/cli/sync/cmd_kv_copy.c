@@ -216,6 +216,7 @@ static void plan_write(const struct key_comparison *copy, const struct plan *pla
         fprintf(copy->cli->out, "Applied %u change%s.\n", plan->count, plan->count == 1 ? "" : "s");
     }
     client_set_message(NULL);
+    undo->may_be_silent = copy->args->json && !args_has(copy->args, ARGS_BATCHES);
     /* Standard output has the revert only if a change is known to be applied. */
     undo_log_finish(undo, copy->cli->json || undo->written == 0 ? NULL : copy->cli->out);
 }

@@ -5,7 +5,6 @@
 #include "cli/sync/hotfix.h"
 #include "cli/sync/rollback.h"
 #include "cli/sync/wait.h"
-#include "cli/terminal.h"
 
 struct sync {
     const struct cli *cli;
@@ -112,9 +111,7 @@ static enum cli_exit plan_run(const struct sync *sync, const struct plan *plan,
         if (!args->json && *ret_applied == plan->count) {
             fprintf(cli->out, "Applied %u change%s.\n", plan->count, plan->count == 1 ? "" : "s");
         }
-        /* Scripts rely on a plain sync that succeeds leaving standard error empty. It is one change, which `kv revert` undoes. */
-        undo.omits_revert = *ret_applied == plan->count && !args_has(args, ARGS_BATCHES) &&
-                            terminal_behind(cli->err) == NULL;
+        undo.may_be_silent = !args_has(args, ARGS_BATCHES);
         undo_log_finish(&undo, NULL);
     }
     undo_log_done(&undo);
