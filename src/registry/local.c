@@ -8,6 +8,7 @@
 #include "base/equal.h"
 #include "base/le.h"
 #include "base/net/local_proxy.h"
+#include "registry/mark.h"
 #include "registry/registry.h"
 
 enum { FIXED_SIZE = 17 };
@@ -82,6 +83,11 @@ enum registry_runner registry_check_runner(const struct registry_root *root,
 
     if (registry_check_is_of_host(check) ? address.size == 0
                                          : !registry_check_is_local_to(&check->record, address)) {
+        return REGISTRY_RUN_BY_MEMBERS;
+    }
+    /* An instance that was registered again without the proxy has only the host check to notice its machine's death. */
+    if (!has_proxy && registry_check_is_of_host(check) &&
+        !registry_is_all_dead(root, check->node)) {
         return REGISTRY_RUN_BY_MEMBERS;
     }
     return has_proxy ? REGISTRY_RUN_BY_PROXY : REGISTRY_RUN_BY_NOBODY;

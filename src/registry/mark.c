@@ -43,6 +43,20 @@ bool registry_has_mark(const struct registry_root *root, struct rk_bytes node,
     return is_marked;
 }
 
+bool registry_is_all_dead(const struct registry_root *root, struct rk_bytes node)
+{
+    struct registry_walk walk;
+    bool has_instance = false;
+
+    registry_walk_all(&walk, root, REGISTRY_SERVICE, node);
+    for (struct registry_item instance; registry_walk_next(&walk, &instance); has_instance = true) {
+        if (!registry_has_mark(root, node, instance.id, REGISTRY_MARK_DEAD)) {
+            return false;
+        }
+    }
+    return has_instance;
+}
+
 static bool has_room(const struct registry_root *root, const struct registry_item *instance)
 {
     struct registry_walk walk;

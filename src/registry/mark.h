@@ -21,6 +21,9 @@ bool registry_check_is_mark(const struct registry_item *check, enum registry_mar
 bool registry_has_mark(const struct registry_root *root, struct rk_bytes node,
                        struct rk_bytes instance, enum registry_mark mark);
 
+/* Whether the host has instances, and all of them are marked as dead. */
+bool registry_is_all_dead(const struct registry_root *root, struct rk_bytes node);
+
 /* Appends the mark to the `checks` of a registration, unless the instance has it or has no room for another check.
  * `local_to` is the address of a machine with local checks (local.h), and otherwise empty. */
 void registry_mark_put(struct rk_buf *checks, const struct registry_root *root,

@@ -16,7 +16,7 @@
 #include "base/net/http_status.h"
 #include "base/net/local_proxy.h"
 #include "base/net/origin.h"
-#include "registry/check.h"
+#include "registry/mark.h"
 
 struct claim {
     struct acl_form form; /* of the policy */
@@ -70,7 +70,8 @@ static bool is_reusable(const struct sm_root *root, struct rk_bytes name)
     }
     return !machine_has_proxy(root, name) &&
            registry_host_check_get(&root->registry, name, &check) &&
-           registry_check_status(&check) == REGISTRY_CRITICAL;
+           (registry_check_status(&check) == REGISTRY_CRITICAL ||
+            registry_is_all_dead(&root->registry, name));
 }
 
 static bool is_free(const struct claim *claim)

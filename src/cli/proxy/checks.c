@@ -123,7 +123,7 @@ static void listing_note(struct proxy_checks *checks, uint32_t status, struct rk
         cli_note(checks->proxy->cli, "running this machine's checks");
     } else {
         cli_note(checks->proxy->cli, "warning: %s: %.*s",
-                 status == HTTP_STATUS_CONFLICT ? "the members run this machine's checks"
+                 status == HTTP_STATUS_CONFLICT ? "this proxy cannot run the machine's checks"
                                                 : "cannot list this machine's checks",
                  (int)why.size, (const char *)why.data);
     }

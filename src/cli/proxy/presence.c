@@ -77,6 +77,10 @@ static void name_use(struct proxy_presence *presence, const struct proxy_address
         cli_note(proxy->cli, "this machine is %s", proxy->name);
     }
     const char *before = proxy_name_former_address(addresses, proxy->store.holds_name);
+    /* A check is local only if it was registered from the proxy's current address, even if the machine still has the old one. */
+    if (before == NULL && proxy->runs_checks) {
+        before = addresses->stored;
+    }
     if (before != NULL) {
         proxy_reconcile_address(&proxy->store, before, proxy->address);
     }

@@ -216,6 +216,34 @@ def test_instances_leave_with_the_proxy_although_their_address_answers() -> None
         check("10.0.0.1" not in server.callers, "the member has connected")
 
 
+def test_checks_follow_the_proxy_to_a_second_address() -> None:
+    with World() as world:
+        world.machine.shell("ip address add 10.0.0.21/24 dev eth0")
+        server = world.serve("127.0.0.1", 80)
+        world.start(LOCAL)
+        world.register("first", "/", 80)
+        world.wait_for("first")
+        world.machine.shell("ip route add 10.0.0.1/32 dev eth0 src 10.0.0.21")
+        world.start(LOCAL, until="registered first again")
+        server.wait_for_probes(3)
+        world.wait_for("first")
+
+
+def test_host_is_checked_once_an_instance_returns_without_the_proxy() -> None:
+    with World() as world:
+        world.start(LOCAL)
+        for name, port in ("first", 80), ("second", 81):
+            world.register(name, port=port)
+        world.wait_for("first", "second")
+        world.proxy.kill()
+        world.wait_for()
+        body = {"Name": "web", "ID": "second", "Port": 81}
+        world.machine.run(world.node.request, "PUT", "/v1/agent/service/register?node=m", body)
+        world.wait_for("second")
+        wait_for("a probe of the host", lambda: any(
+            "last answer on port" in each["Output"] for each in world.get("health/node/m")))
+
+
 def test_restarts_and_an_outage_change_no_check() -> None:
     with World() as world:
         server = world.serve("127.0.0.1", 80)
@@ -257,7 +285,7 @@ def test_checks_change_hands_with_the_flag() -> None:
 def test_the_members_run_the_checks_until_the_cluster_can_have_level_14() -> None:
     with World("--feature-level-max=13") as world:
         server = world.serve("0.0.0.0", 80)
-        world.start(LOCAL, until="warning: the members run this machine's checks")
+        world.start(LOCAL, until="warning: this proxy cannot run")
         world.register("a", "/", 80)
         world.wait_for("a")
         world.wait_for_steady_state(server)
@@ -309,6 +337,25 @@ def test_only_the_machine_itself_reaches_its_checks() -> None:
         same((world.offered(), private.callers), ([], []))
         same(world.machine.run(send, world.node, machine["SecretID"]), (True, 200))
         same(world.machine.run(send, world.node, machine["SecretID"])[1], 409, "a late copy")
+
+
+def test_name_of_a_dead_machine_can_be_claimed() -> None:
+    with World("--acl=on") as world:
+        bootstrap = world.node.request("PUT", "/v1/acl/bootstrap?insecure-peers")
+        world.token = json.loads(bootstrap.body)["SecretID"]
+        Path(world.folder, "token").write_text(world.token)
+        world.start(LOCAL, f"--default-token-file={world.folder}/token")
+        world.register("unchecked", port=80)
+        world.wait_for("unchecked")
+        other = Namespace(world, shell, "switch", "10.0.0.30")
+
+        def claim() -> int:
+            return int(other.run(world.node.request, "PUT", "/v1/acl/machine", {"Node": "m"},
+                                 token=world.token).status)
+        same(claim(), 409)
+        world.proxy.kill()
+        world.wait_for()
+        check(claim() in (200, 202), "the name is still taken")
 
 
 def test_a_rollout_gets_its_evidence_from_the_proxy() -> None:
