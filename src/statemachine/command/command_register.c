@@ -129,7 +129,8 @@ static uint32_t register_level(struct rk_bytes bytes)
         return registry_record_has(part, REGISTRY_SERVICE_PORTS) ? REGISTRY_PORTS_LEVEL : 0;
     }
     /* A proxy's check is registered alone, and a batch of marks has the field in all or none. */
-    return registry_part_take(&rest, &part) && registry_part_take(&rest, &part) &&
+    struct rk_bytes id;
+    return registry_part_take(&rest, &id) && registry_part_take(&rest, &part) &&
                    registry_record_has(part, REGISTRY_CHECK_LOCAL_TO)
                ? REGISTRY_LOCAL_LEVEL
                : 0;
