@@ -113,7 +113,8 @@ static void lost_add(struct dead_machines *machines, const struct registry_item 
         const struct omap_item *item = omap_first_after(machines->lost.root, cut).item;
         if (item != NULL) {
             omap_item_read(item, &other);
-            if (!is_still_lost(&root, &other, &host)) {
+            /* The checks that expire in this same entry have not been removed yet. */
+            if (other.create_index != index && !is_still_lost(&root, &other, &host)) {
                 lost_forget(machines, other.key);
             }
         }

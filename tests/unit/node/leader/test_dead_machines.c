@@ -1,4 +1,5 @@
 /* Once a machine with a named proxy has died, an answer at its address does not bring its instances back. */
+#include "base/array.h"
 #include "base/net/local_proxy.h"
 #include "node/propose/feature_level.h"
 #include "registry/local.h"
@@ -173,6 +174,25 @@ START_TEST(instances_of_a_former_name_outlast_a_reboot)
 }
 END_TEST
 
+START_TEST(machines_that_die_together_are_all_marked)
+{
+    static const char *const names[] = {"g", "i", "j"};
+    char target[64];
+
+    machine_start(HERE "boot a.");
+    for (size_t i = 0; i < RK_COUNT_OF(names); i++) {
+        (void)snprintf(target, sizeof(target), HERE "boot %s.", names[i]);
+        claim(names[i], target, PROXY_CLAIM_NEW);
+        (void)snprintf(target, sizeof(target), "/v1/agent/service/register?node=%s", names[i]);
+        ck_assert_uint_eq(put(target, "{\"Name\":\"web\"}")->status, 200);
+    }
+    ck_assert_uint_eq(offered(), 6);
+    pass_ms(20000);
+    claim("successor", HERE "boot b.", PROXY_CLAIM_NEW);
+    ck_assert_uint_eq(offered(), 0);
+}
+END_TEST
+
 START_TEST(next_leader_finishes_what_the_log_has_refused)
 {
     machine_start(HERE "boot a.");
@@ -314,6 +334,7 @@ TEST_SUITE(dead_machines)
     tcase_add_test(tcase, first_proxy_of_a_machine_leaves_its_instances_alone);
     tcase_add_loop_test(tcase, only_another_boot_at_the_same_address_is_a_successor, 0, 14);
     tcase_add_test(tcase, instances_of_a_former_name_outlast_a_reboot);
+    tcase_add_test(tcase, machines_that_die_together_are_all_marked);
     tcase_add_test(tcase, next_leader_finishes_what_the_log_has_refused);
     tcase_add_test(tcase, replayed_marks_settle_the_loss);
     tcase_add_loop_test(tcase, older_members_get_no_marks, 0, 3);
