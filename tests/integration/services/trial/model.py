@@ -99,7 +99,7 @@ class Model:
         program = instance.program
         if not instance.is_running and self.death_shows(instance):
             return False
-        if instance.is_lost:
+        if instance.is_lost or (instance.is_succeeded and instance.is_registered):
             return None
         drains = [self.drains.get((instance.host, id), False) for id in (instance.id, None)]
         has_other_role = program.kind == "database" and instance.service != program.role
@@ -135,7 +135,8 @@ class Model:
                         self.burst, self.burst) for service in SERVICES[program.kind]]
         for old in earlier:
             is_replaced = program.ids == "fixed" and old.host == program.host
-            has_failed = old.touched < self.burst and program.check != "none" and not old.is_lost
+            has_failed = (old.touched < self.burst and program.check != "none"
+                          and not old.is_lost and not old.is_succeeded)
             if old.is_registered and (is_replaced or has_failed):
                 old.is_registered, old.edited = False, self.burst
         self.instances += new
