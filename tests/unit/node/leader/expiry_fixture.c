@@ -22,6 +22,9 @@ struct raft_entry_id __wrap_proposals_add_own(struct proposals *target,
 struct raft_entry_id __wrap_proposals_add_own(struct proposals *target,
                                               const struct sm_command *command)
 {
+    if (command->type == SM_COMMAND_CATALOG_REGISTER && entry.size > 0) {
+        commit(); /* the marks of several hosts may be in flight */
+    }
     quick_assert(target == &proposals && entry.size == 0);
     if (is_refusing) {
         return (struct raft_entry_id){.index = 0};
