@@ -13,12 +13,6 @@
 
 enum { FIXED_SIZE = 17 };
 
-static bool proxy_get(const struct registry_root *root, struct rk_bytes node,
-                      struct registry_item *ret)
-{
-    return registry_get(root, REGISTRY_CHECK, node, REGISTRY_BYTES(PROXY_CHECK), ret);
-}
-
 static struct rk_bytes address_of(const struct registry_root *root,
                                   const struct registry_item *proxy)
 {
@@ -39,7 +33,8 @@ struct rk_bytes registry_local_address(const struct registry_root *root, struct 
 {
     struct registry_item proxy;
 
-    return proxy_get(root, node, &proxy) ? address_of(root, &proxy) : REGISTRY_BYTES("");
+    return registry_proxy_check_get(root, node, &proxy) ? address_of(root, &proxy)
+                                                        : REGISTRY_BYTES("");
 }
 
 bool registry_check_is_local_to(const struct registry_record *check, struct rk_bytes address)
@@ -77,7 +72,7 @@ enum registry_runner registry_check_runner(const struct registry_root *root,
                                            const struct registry_item *check)
 {
     struct registry_item proxy;
-    const bool has_proxy = proxy_get(root, check->node, &proxy);
+    const bool has_proxy = registry_proxy_check_get(root, check->node, &proxy);
     const struct rk_bytes address =
         has_proxy ? address_of(root, &proxy) : dead_address(root, check);
 

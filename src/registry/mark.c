@@ -26,6 +26,12 @@ static void id_write(struct rk_buf *id, struct rk_bytes instance, enum registry_
     rk_buf_append(id, instance.data, instance.size);
 }
 
+bool registry_proxy_check_get(const struct registry_root *root, struct rk_bytes node,
+                              struct registry_item *ret)
+{
+    return registry_get(root, REGISTRY_CHECK, node, REGISTRY_BYTES(PROXY_CHECK), ret);
+}
+
 bool registry_check_is_mark(const struct registry_item *check, enum registry_mark mark)
 {
     return rk_bytes_has_prefix(check->id, rk_bytes_of(marks[mark].prefix));

@@ -17,6 +17,10 @@ enum registry_mark {
 /* A registration takes further marks while its checks are smaller than this. */
 enum { REGISTRY_MARKS_SIZE_MAX = 256 * 1024 };
 
+/* Finds the check that exists while the host's named proxy is alive. */
+bool registry_proxy_check_get(const struct registry_root *root, struct rk_bytes node,
+                              struct registry_item *ret);
+
 bool registry_check_is_mark(const struct registry_item *check, enum registry_mark mark);
 bool registry_has_mark(const struct registry_root *root, struct rk_bytes node,
                        struct rk_bytes instance, enum registry_mark mark);

@@ -39,12 +39,6 @@ static struct registry_root root_of(const struct dead_machines *machines)
     return sm_registry(machines->proposals->context->sm);
 }
 
-static bool proxy_get(const struct registry_root *root, struct rk_bytes node,
-                      struct registry_item *ret)
-{
-    return registry_get(root, REGISTRY_CHECK, node, REGISTRY_BYTES(PROXY_CHECK), ret);
-}
-
 static void due_add(struct dead_machines *machines, struct rk_bytes node)
 {
     if (context_is_leader(machines->proposals->context)) {
@@ -75,7 +69,7 @@ static bool is_renamed(const struct registry_root *root, const struct registry_i
 
     for (uint32_t count = 0;
          has_host && (name = neighbor_next(root, &host, name, &count)).size > 0;) {
-        if (!rk_bytes_equal(name, proxy->node) && proxy_get(root, name, &other) &&
+        if (!rk_bytes_equal(name, proxy->node) && registry_proxy_check_get(root, name, &other) &&
             rk_bytes_equal(registry_text(&other.record, REGISTRY_CHECK_NOTES),
                            registry_text(&proxy->record, REGISTRY_CHECK_NOTES))) {
             return true;
@@ -96,7 +90,8 @@ static bool is_still_lost(const struct registry_root *root, const struct omap_en
     struct registry_item proxy;
 
     return registry_host_check_get(root, lost->key, ret_host) &&
-           ret_host->create_index < lost->create_index && !proxy_get(root, lost->key, &proxy);
+           ret_host->create_index < lost->create_index &&
+           !registry_proxy_check_get(root, lost->key, &proxy);
 }
 
 /* Each new entry checks two others, so that those of removed hosts cannot fill the table. */
@@ -139,7 +134,8 @@ static void reports_follow(struct dead_machines *machines, raft_index index, str
 
     while (registry_report_next(&items, &report)) {
         if (report.verb == REGISTRY_REPORT_OVER && rk_bytes_equal_text(report.id, PROXY_CHECK) &&
-            proxy_get(&root, report.node, &proxy) && proxy.modify_index == report.modify_index) {
+            registry_proxy_check_get(&root, report.node, &proxy) &&
+            proxy.modify_index == report.modify_index) {
             lost_add(machines, &proxy, index);
         }
     }
@@ -204,7 +200,7 @@ static bool has_successor(const struct registry_root *root, const struct registr
     struct registry_item proxy;
 
     for (uint32_t count = 0; (name = neighbor_next(root, host, name, &count)).size > 0;) {
-        if (proxy_get(root, name, &proxy) &&
+        if (registry_proxy_check_get(root, name, &proxy) &&
             is_successor(registry_text(&host->record, REGISTRY_CHECK_ORIGIN), notes,
                          registry_text(&proxy.record, REGISTRY_CHECK_NOTES))) {
             return true;
@@ -313,7 +309,7 @@ static bool host_examine(struct dead_machines *machines, struct rk_bytes node)
     struct rk_buf bytes;
 
     rk_buf_init(&bytes, RK_COMMAND_SIZE_MAX);
-    if (proxy_get(&root, node, &proxy)) {
+    if (registry_proxy_check_get(&root, node, &proxy)) {
         removals_write(&root, node, &bytes);
         command.reports = rk_buf_bytes(&bytes);
     } else if (sm_feature_level(proposals->context->sm) >= DEAD_MARKS_LEVEL ||
