@@ -2,14 +2,14 @@
 
 #include <string.h>
 
+#include "api/guesses.h"
 #include "api/router.h"
 #include "base/array.h"
-#include "base/ascii.h"
 #include "base/net/http_status.h"
 #include "base/text/typed.h"
 #include "registry/fields.h"
 
-enum { LETTERS_SIZE = 40, FIELDS_EXAMINED_MAX = 32, SHORT_NAME_SIZE = 5 };
+enum { FIELDS_EXAMINED_MAX = 32, SHORT_NAME_SIZE = 5 };
 
 /* clang-format off */
 #define NAME(identifier, tag, type, max, name, ...) name,
@@ -40,25 +40,12 @@ struct search {
     struct rk_buf *text;
 };
 
-static void letters_of(struct rk_bytes name, char ret[LETTERS_SIZE])
-{
-    size_t size = 0;
-
-    for (uint32_t i = 0; i < name.size && size < LETTERS_SIZE - 1; i++) {
-        const uint8_t letter = rk_ascii_lower(name.data[i]);
-        if (letter >= 'a' && letter <= 'z') {
-            ret[size++] = (char)letter;
-        }
-    }
-    ret[size] = '\0';
-}
-
 /* Returns NULL for a known field, which is unused only because the handler stopped at the error. */
 static const char *field_like(const char *letters)
 {
     uint32_t limit = strlen(letters) <= SHORT_NAME_SIZE ? 2 : 3;
     const char *best = NULL;
-    char candidate[LETTERS_SIZE];
+    char candidate[GUESS_LETTERS_SIZE];
 
     for (size_t i = 0; i < RK_COUNT_OF(synonyms); i++) {
         if (strcmp(letters, synonyms[i].letters) == 0) {
@@ -66,7 +53,7 @@ static const char *field_like(const char *letters)
         }
     }
     for (size_t i = 0; i < RK_COUNT_OF(known); i++) {
-        letters_of(rk_bytes_of(known[i]), candidate);
+        guess_letters_of(rk_bytes_of(known[i]), candidate);
         const uint32_t distance = rk_typed_distance(letters, candidate);
         if (distance < limit) {
             limit = distance;
@@ -79,9 +66,9 @@ static const char *field_like(const char *letters)
 /* The agent calls a service's name Name, and the catalog calls it Service. */
 static const char *field_meant(const char *route, const struct rk_json_unused *field)
 {
-    char letters[LETTERS_SIZE];
+    char letters[GUESS_LETTERS_SIZE];
 
-    letters_of(rk_bytes_of(field->path), letters);
+    guess_letters_of(rk_bytes_of(field->path), letters);
     if (strcmp(route, "/v1/agent/service/register") == 0 && field->value.kind == RK_JSON_TEXT &&
         (strcmp(letters, "service") == 0 || strcmp(letters, "servicename") == 0)) {
         return "Name";
@@ -89,7 +76,7 @@ static const char *field_meant(const char *route, const struct rk_json_unused *f
     if (strcmp(route, "/v1/catalog/register") == 0 && strcmp(letters, "servicename") == 0) {
         return "Service.Service";
     }
-    letters_of(field->name, letters);
+    guess_letters_of(field->name, letters);
     return field_like(letters);
 }
 
@@ -113,56 +100,4 @@ void field_hints_explain(const struct api_call *call, const struct rk_json_usage
     if (response->status >= HTTP_STATUS_BAD_REQUEST && strstr(search.route, "/register") != NULL) {
         rk_json_usage_visit(usage, explain, &search);
     }
-}
-
-const char *const field_hints_parts[] = {"service", "serviceid", "servicename", "svcid",
-                                         "check",   "checkid",   "checkname",   NULL};
-const char *const field_hints_prefixes[] = {
-    "key", "keybytes",  "keyprefix", "prefix", "keyname", "keypath", "name",
-    "dir", "directory", "path",      "folder", "tree",    NULL};
-
-bool field_hints_is_like(struct rk_bytes name, const char *const *names)
-{
-    char letters[LETTERS_SIZE];
-
-    letters_of(name, letters);
-    while (*names != NULL && rk_typed_distance(letters, *names) > 1) {
-        names++;
-    }
-    return *names != NULL;
-}
-
-struct likeness {
-    const char *const *names;
-    bool needs_path;
-    bool is_found;
-};
-
-static bool compare(void *context, const struct rk_json_unused *field)
-{
-    struct likeness *search = context;
-    const struct rk_bytes text = field->value.text;
-    /* A slash may be escaped. The closing quote ends the span. */
-    const bool is_path = field->value.kind == RK_JSON_ARRAY ||
-                         (field->value.kind == RK_JSON_TEXT &&
-                          strspn((const char *)text.data + 1, "/\\") < text.size - 2);
-
-    search->is_found = (search->needs_path ? is_path : field->value.kind != RK_JSON_BOOL) &&
-                       field_hints_is_like(field->name, search->names);
-    return !search->is_found;
-}
-
-bool field_hints_has_like(const struct rk_json_value *object, const char *const *names,
-                          bool needs_path)
-{
-    struct likeness search = {.names = names, .needs_path = needs_path};
-    struct rk_json_usage usage = {.marks = NULL};
-    struct rk_json_value copy = *object;
-
-    /* To a new tracker, every field that is not empty is unused. */
-    rk_json_usage_begin(&usage, &copy);
-    rk_json_mark_searched(&copy, true);
-    rk_json_usage_visit(&usage, compare, &search);
-    rk_json_usage_done(&usage);
-    return search.is_found;
 }

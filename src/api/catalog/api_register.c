@@ -1,7 +1,6 @@
 /* /v1/catalog/register and /v1/catalog/deregister, which change nodes, services and checks on behalf of
  * any node. */
 #include <string.h>
-#include <strings.h>
 
 #include "api/access.h"
 #include "api/answer.h"
@@ -9,7 +8,7 @@
 #include "api/catalog/catalog_view.h"
 #include "api/catalog/node_alias.h"
 #include "api/catalog/registration.h"
-#include "api/field_hints.h"
+#include "api/guesses.h"
 #include "api/propose.h"
 #include "api/request.h"
 #include "api/router.h"
@@ -231,86 +230,18 @@ static bool target_take(const struct rk_json_value *body, struct sm_command_dere
            record_fault(response, "the ID", "is too long");
 }
 
-struct extent {
-    struct api_call *call;
-    struct rk_bytes node;
-    bool is_narrower; /* the request seems to mean only an instance or a check */
-};
-
-/* Clients send back the node that they have read, so its own ID, address and name mean nothing. In the field ID, any
- * other text counts even if nothing has it, or else a repeated request would remove the node. */
-static bool text_names_part(const struct extent *it, struct rk_bytes text, bool is_id)
-{
-    const struct registry_root *registry = &it->call->root->registry;
-    struct catalog_node node;
-    struct registry_item item;
-
-    if (text.size == 0 || api_waits_for_refresh(it->call) ||
-        !catalog_node_get(it->call->root, it->node, &node)) {
-        return false;
-    }
-    const struct rk_bytes own = registry_text(&node.item.record, REGISTRY_NODE_ID);
-    if (rk_bytes_equal(text, registry_text(&node.item.record, REGISTRY_NODE_ADDRESS)) ||
-        (text.size == own.size &&
-         strncasecmp((const char *)text.data, (const char *)own.data, text.size) == 0)) {
-        return false;
-    }
-    const bool exists = registry_get(registry, REGISTRY_SERVICE, it->node, text, &item) ||
-                        registry_get(registry, REGISTRY_CHECK, it->node, text, &item);
-    return rk_bytes_equal(text, it->node) ? exists && is_id : exists || is_id;
-}
-
-static bool field_examine(void *context, const struct rk_json_unused *field)
-{
-    static const char *const ids[] = {"id", "instance", "instanceid", NULL};
-    struct extent *it = context;
-    const bool is_like_id = field_hints_is_like(field->name, ids);
-    const bool is_array = field->value.kind == RK_JSON_ARRAY;
-    struct rk_json_value value = is_like_id && field->value.kind == RK_JSON_OBJECT
-                                     ? record_pick(&field->value, "ID", NULL)
-                                     : field->value;
-    const bool is_id = field->value.kind == RK_JSON_TEXT && rk_json_name_is(field->name, "ID");
-    struct rk_json_walk walk;
-    struct rk_buf text;
-
-    if (is_array) {
-        rk_json_walk_begin(&walk, &field->value);
-    }
-    rk_buf_init(&text, BODY_OBJECT_SIZE_MAX);
-    do {
-        rk_buf_reset(&text);
-        it->is_narrower = value.kind == RK_JSON_NUMBER
-                              ? is_like_id && text_names_part(it, value.text, false)
-                              : rk_json_read_text(&value, &text) == RK_OK &&
-                                    text_names_part(it, rk_buf_bytes(&text), is_id);
-    } while (!it->is_narrower && is_array && rk_json_walk_element(&walk, &value));
-    rk_buf_done(&text);
-    return !it->is_narrower;
-}
-
 /* A misnamed ServiceID or CheckID must not remove the whole node. A caller who may not remove it learns nothing of it. */
 static bool extent_check(struct api_call *call, const struct rk_json_value *body,
                          const struct sm_command *command, struct http_response *response)
 {
-    struct extent it = {.call = call, .node = command->deregister.node};
+    const struct rk_bytes name = command->deregister.node;
     struct catalog_node node;
 
     if (command->deregister.kind != REGISTRY_NODE || !propose_is_authorized(call, command)) {
         return true;
     }
-    rk_json_usage_visit(body->usage, field_examine, &it);
-    for (uint32_t i = 0; i < call->fields_count && !it.is_narrower; i++) {
-        const char *name = call->fields[i].name;
-        const struct rk_bytes text = rk_bytes_of(call->fields[i].value);
-        const bool is_boolean =
-            rk_bytes_equal_text(text, "true") || rk_bytes_equal_text(text, "false");
-        it.is_narrower = parameter_find(call->route->parameters, name) == API_PARAMETERS_COUNT &&
-                         ((text.size > 0 && !is_boolean &&
-                           field_hints_is_like(rk_bytes_of(name), field_hints_parts)) ||
-                          text_names_part(&it, text, false));
-    }
-    if (!(it.is_narrower || field_hints_has_like(body, field_hints_parts, false)) ||
-        api_waits_for_refresh(call) || !catalog_node_get(call->root, it.node, &node)) {
+    const bool exists = catalog_node_get(call->root, name, &node);
+    if (!guess_removal_means_part(call, body, name, exists ? &node.item : NULL)) {
         return true;
     }
     answer_text(response, 400,

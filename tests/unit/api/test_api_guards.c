@@ -1,8 +1,10 @@
-/* A write never ignores a guard, and no parameter of a real client is mistaken for one. */
+/* A write never ignores a guard, and no parameter of a real client is mistaken for one. The names that make a
+ * removal seem narrower than it is are those that were released. */
 #include <stdio.h>
 #include <string.h>
 
 #include "api/router.h"
+#include "base/array.h"
 #include "support/run.h"
 #include "unit/api/api_harness.h"
 
@@ -151,6 +153,85 @@ START_TEST(parameters_of_consul_clients_are_not_guards)
 }
 END_TEST
 
+/* --- the closed list of guesses (api/guesses.h) --- */
+
+static const char *const prefix_names[] = {"Key",       "KeyBytes",  "KeyName", "KeyPath",
+                                           "KeyPrefix", "Name",      "Prefix",  "Path",
+                                           "Dir",       "Directory", "Folder",  "Tree"};
+static const char *const part_names[] = {"Service", "ServiceID", "ServiceName", "SvcID",
+                                         "Check",   "CheckID",   "CheckName"};
+static const char *const id_names[] = {"ID", "Instance", "InstanceID"};
+
+/* The request has `name` and `typos` in place of the "@" in its target or body. */
+static uint32_t status_with(const char *method, const char *target, const char *body,
+                            const char *name, const char *typos)
+{
+    const bool is_in_target = strchr(target, '@') != NULL;
+    const char *pattern = is_in_target ? target : body;
+    const int at = (int)strcspn(pattern, "@");
+    char text[256];
+
+    (void)put("/v1/catalog/register",
+              "{\"Node\":\"n\",\"Address\":\"h\",\"Check\":{\"Name\":\"12\"}}");
+    (void)snprintf(text, sizeof(text), "%.*s%s%s%s", at, pattern, name, typos, pattern + at + 1);
+    return send_text(method, is_in_target ? text : target, is_in_target ? body : text)->status;
+}
+
+/* The name itself may be a known field, so the refused request has one typo. */
+static void expect_guess(const char *method, const char *target, const char *body, const char *name)
+{
+    ck_assert_msg(status_with(method, target, body, name, "z") == 400, "%s %s %s", name, target,
+                  body);
+    ck_assert_msg(status_with(method, target, body, name, "zz") == 200, "%s %s %s", name, target,
+                  body);
+}
+
+START_TEST(names_within_one_typo_of_a_prefix_are_refused)
+{
+    expect_guess("DELETE", "/v1/kv/?recurse&@=a/", "", prefix_names[_i]);
+    expect_guess("PUT", "/v1/txn", "[{\"KV\":{\"Verb\":\"delete-tree\",\"@\":\"a/\"}}]",
+                 prefix_names[_i]);
+}
+END_TEST
+
+START_TEST(names_within_one_typo_of_an_instance_or_a_check_are_refused)
+{
+    expect_guess("PUT", "/v1/catalog/deregister?@=gone", "{\"Node\":\"n\"}", part_names[_i]);
+    expect_guess("PUT", "/v1/catalog/deregister", "{\"Node\":\"n\",\"@\":\"gone\"}",
+                 part_names[_i]);
+    expect_guess("PUT", "/v1/txn",
+                 "[{\"Node\":{\"Verb\":\"delete\",\"Node\":{\"Node\":\"n\",\"@\":\"gone\"}}}]",
+                 part_names[_i]);
+    expect_guess("PUT", "/v1/txn",
+                 "[{\"Node\":{\"Verb\":\"delete\",\"@\":\"gone\",\"Node\":{\"Node\":\"n\"}}}]",
+                 part_names[_i]);
+}
+END_TEST
+
+START_TEST(names_within_one_typo_of_an_id_may_hold_it_in_a_number_or_an_object)
+{
+    expect_guess("PUT", "/v1/catalog/deregister", "{\"Node\":\"n\",\"@\":12}", id_names[_i]);
+    expect_guess("PUT", "/v1/catalog/deregister", "{\"Node\":\"n\",\"@\":{\"ID\":\"12\"}}",
+                 id_names[_i]);
+}
+END_TEST
+
+/* Released clients may send any other name, including these likely additions to the list. */
+START_TEST(other_names_are_never_refused)
+{
+    static const char *const names[] = {"Filter", "Root",        "Subtree",  "Pattern", "Match",
+                                        "Scope",  "Base",        "App",      "Job",     "Target",
+                                        "Probe",  "HealthCheck", "ServerID", "Host"};
+
+    for (size_t i = 0; i < RK_COUNT_OF(names); i++) {
+        ck_assert_uint_eq(status_with("DELETE", "/v1/kv/?recurse&@=a/", "", names[i], ""), 200);
+        ck_assert_uint_eq(
+            status_with("PUT", "/v1/catalog/deregister", "{\"Node\":\"n\",\"@\":12}", names[i], ""),
+            200);
+    }
+}
+END_TEST
+
 TEST_SUITE(api_guards)
 {
     tcase_add_checked_fixture(tcase, harness_open, harness_close);
@@ -159,4 +240,11 @@ TEST_SUITE(api_guards)
     tcase_add_test(tcase, reads_and_disabled_switches_only_warn);
     tcase_add_test(tcase, every_write_refuses_exactly_the_guards_that_it_lacks);
     tcase_add_test(tcase, parameters_of_consul_clients_are_not_guards);
+    tcase_add_loop_test(tcase, names_within_one_typo_of_a_prefix_are_refused, 0,
+                        RK_COUNT_OF(prefix_names));
+    tcase_add_loop_test(tcase, names_within_one_typo_of_an_instance_or_a_check_are_refused, 0,
+                        RK_COUNT_OF(part_names));
+    tcase_add_loop_test(tcase, names_within_one_typo_of_an_id_may_hold_it_in_a_number_or_an_object,
+                        0, RK_COUNT_OF(id_names));
+    tcase_add_test(tcase, other_names_are_never_refused);
 }

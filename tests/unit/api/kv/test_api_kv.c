@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "api/field_hints.h"
+#include "api/guesses.h"
 #include "base/heap.h"
 #include "support/run.h"
 #include "unit/api/api_harness.h"
@@ -217,7 +217,7 @@ END_TEST
 START_TEST(only_four_parameters_of_the_api_resemble_a_prefix)
 {
     for (enum api_parameter at = 0; at < API_PARAMETERS_COUNT; at++) {
-        ck_assert_msg(field_hints_is_like(rk_bytes_of(parameter_name(at)), field_hints_prefixes) ==
+        ck_assert_msg(guess_name_means(rk_bytes_of(parameter_name(at)), GUESS_PREFIX) ==
                           (at == API_PARAMETER_keys || at == API_PARAMETER_used_key ||
                            at == API_PARAMETER_name || at == API_PARAMETER_prefix),
                       "%s", parameter_name(at));
