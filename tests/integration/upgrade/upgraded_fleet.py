@@ -92,7 +92,8 @@ def roll_out(fleet):
 
 def keep_only(fleet, ports):
     # A copy that is stopped before the leader has seen it recover keeps its slot until ReadyTimeout.
-    wait("all slots to be free", lambda: fleet.status()["Switching"] == 0)
+    # Switching would not do, because it omits a holder that reloads its settings without going down.
+    wait("all slots to be free", lambda: not fleet.status()["Holders"])
     fleet.stop_copies([port for port in fleet.copies if port not in ports])
     fleet.wait_until_all_run(fleet.stable)
 
