@@ -9,9 +9,10 @@
 
 #include "base/clock.h"
 #include "base/equal.h"
-#include "cli/proxy/registrations.h"
 
 enum { KEPT_MS = 2000, V4_AT = 12, REPLY_SIZE = 32 << 10, REPLIES_MAX = 1024 };
+
+static const uint8_t v4_prefix[V4_AT] = {[10] = 0xff, 0xff};
 
 /* Returns false for anything but an IP address. An IPv4 netmask is read correctly except for its first V4_AT bytes. */
 static bool ip_read(const struct sockaddr *address, uint8_t ret[RK_IP_SIZE])
@@ -19,7 +20,7 @@ static bool ip_read(const struct sockaddr *address, uint8_t ret[RK_IP_SIZE])
     const sa_family_t family = address != NULL ? address->sa_family : AF_UNSPEC;
 
     if (family == AF_INET) {
-        memcpy(ret, (const uint8_t[V4_AT]){[10] = 0xff, 0xff}, V4_AT);
+        memcpy(ret, v4_prefix, V4_AT);
         memcpy(ret + V4_AT, (const char *)address + offsetof(struct sockaddr_in, sin_addr),
                RK_IP_SIZE - V4_AT);
     } else if (family == AF_INET6) {
@@ -28,8 +29,9 @@ static bool ip_read(const struct sockaddr *address, uint8_t ret[RK_IP_SIZE])
     return family == AF_INET || family == AF_INET6;
 }
 
-/* Finds the address from which the machine would reach `ip`. Connecting a UDP socket sends nothing. */
-static bool source_find(const uint8_t ip[RK_IP_SIZE], uint8_t ret[RK_IP_SIZE])
+/* Finds the address from which the machine would reach `ip`. With `is_from_itself`, that must be `ip`. Connecting a UDP socket
+ * sends nothing. */
+static bool source_find(const uint8_t ip[RK_IP_SIZE], bool is_from_itself, uint8_t ret[RK_IP_SIZE])
 {
     union {
         struct sockaddr any;
@@ -47,10 +49,21 @@ static bool source_find(const uint8_t ip[RK_IP_SIZE], uint8_t ret[RK_IP_SIZE])
     if (trial < 0) {
         return false;
     }
-    const bool is_found = connect(trial, &name.any, size) == 0 &&
+    const bool is_found = (!is_from_itself || bind(trial, &name.any, size) == 0) &&
+                          connect(trial, &name.any, size) == 0 &&
                           getsockname(trial, &name.any, &size) == 0 && ip_read(&name.any, ret);
     (void)close(trial);
     return is_found;
+}
+
+/* With ip_nonlocal_bind, bind() takes any address, so this asks for a route. IPv4 has none from a foreign address, and IPv6
+ * chooses the destination as the source only if the machine has it. */
+bool proxy_has_ip(const uint8_t ip[RK_IP_SIZE])
+{
+    const bool is_v4 = memcmp(ip, v4_prefix, V4_AT) == 0;
+    uint8_t source[RK_IP_SIZE];
+
+    return source_find(ip, is_v4, source) && (is_v4 || memcmp(source, ip, RK_IP_SIZE) == 0);
 }
 
 /* Finds an attribute in a sequence of netlink attributes. Returns nothing if it is missing. */
@@ -174,7 +187,7 @@ bool proxy_is_nearby(struct proxy_nearby *nearby, const uint8_t ip[RK_IP_SIZE], 
     if (proxy_has_ip(ip)) {
         return true;
     }
-    if (!source_find(ip, source)) {
+    if (!source_find(ip, false, source)) {
         return false;
     }
     if (now_ms >= nearby->until_ms ||

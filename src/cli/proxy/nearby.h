@@ -14,6 +14,9 @@ struct proxy_nearby {
     uint64_t until_ms;
 };
 
+/* Whether this machine has the address. */
+bool proxy_has_ip(const uint8_t ip[RK_IP_SIZE]);
+
 /* `uplink` is the address from which the machine reaches the cluster. Returns false if the kernel gives no answer. */
 bool proxy_is_nearby(struct proxy_nearby *nearby, const uint8_t ip[RK_IP_SIZE], const char *uplink);
 

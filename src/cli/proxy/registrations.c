@@ -1,6 +1,5 @@
 #include "cli/proxy/registrations.h"
 
-#include <netinet/in.h>
 #include <sys/stat.h>
 #include <sys/utsname.h>
 #include <unistd.h>
@@ -10,41 +9,12 @@
 #include "base/net/http_status.h"
 #include "base/net/origin.h"
 #include "base/text/parse.h"
+#include "cli/proxy/nearby.h"
 #include "cli/proxy/reconcile.h"
 #include "cli/proxy/store_json.h"
 #include "cli/reply.h"
 
 enum { ID_SIZE_MAX = 1024, BOOT_SIZE = 128 };
-
-/* With ip_nonlocal_bind, bind() takes any address, so this asks for a route. IPv4 has none from a foreign address, and IPv6
- * chooses the destination as the source only if the machine has it. Connecting a UDP socket sends nothing. */
-bool proxy_has_ip(const uint8_t ip[RK_IP_SIZE])
-{
-    union {
-        struct sockaddr any;
-        struct sockaddr_in v4;
-        struct sockaddr_in6 v6;
-    } name = {.v6 = {.sin6_family = AF_INET6}};
-    socklen_t size = sizeof(name);
-
-    memcpy(&name.v6.sin6_addr, ip, RK_IP_SIZE);
-    const bool is_v4 = IN6_IS_ADDR_V4MAPPED(&name.v6.sin6_addr);
-    if (is_v4) {
-        name.v4 = (struct sockaddr_in){.sin_family = AF_INET};
-        memcpy(&name.v4.sin_addr, ip + RK_IP_SIZE - sizeof(name.v4.sin_addr),
-               sizeof(name.v4.sin_addr));
-    }
-    const int trial = socket(name.any.sa_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-    if (trial < 0) {
-        return false;
-    }
-    const bool has_it =
-        is_v4 ? bind(trial, &name.any, size) == 0 && connect(trial, &name.any, size) == 0
-              : connect(trial, &name.any, size) == 0 && getsockname(trial, &name.any, &size) == 0 &&
-                    memcmp(&name.v6.sin6_addr, ip, RK_IP_SIZE) == 0;
-    (void)close(trial);
-    return has_it;
-}
 
 /* A name is not resolved, because that could block. */
 bool proxy_has_address(const char *address)

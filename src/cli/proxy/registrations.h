@@ -18,7 +18,6 @@ void proxy_registrations_prepare(struct proxy *proxy, struct proxy_request *requ
 bool proxy_registrations_record(struct proxy *proxy, const struct proxy_request *request,
                                 struct http_response *response);
 
-bool proxy_has_ip(const uint8_t ip[RK_IP_SIZE]);
 /* Whether `address` is an IP address that this machine has, its host name, or localhost. */
 bool proxy_has_address(const char *address);
 
