@@ -102,7 +102,8 @@ bool connector_is_connected(int socket)
     return getpeername(socket, &peer.any, &size) == 0;
 }
 
-/* Uses bind(), because getifaddrs() needs a netlink socket, which a sandboxed service cannot open. */
+/* Uses bind(), because getifaddrs() needs a netlink socket, which a sandboxed service cannot open. With ip_nonlocal_bind, every
+ * address counts as local. That only refuses more targets, and covers a floating address that the machine may get at any time. */
 bool connector_is_local(const struct target_address *address)
 {
     const union socket_address name = address_write(address);
