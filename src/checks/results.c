@@ -41,10 +41,9 @@ void results_take(struct runner *runner, struct job *job, const struct registry_
 
     reach_set(runner, job, is_unreached && (counts || job->is_unreached));
     job->status = counts ? status : registry_check_status(check);
-    const bool is_change = job->status != registry_check_status(check);
     /* A host check's output stores the known port (host.h), so a change of it is never delayed. */
-    job->is_output_only = !is_change && !check_is_new(check) && job->kind != CHECK_HOST &&
-                          !check_cause_is_changed(check, job->status, rk_buf_bytes(&job->output));
+    job->is_output_only = job->kind != CHECK_HOST &&
+                          !check_result_is_urgent(check, job->status, rk_buf_bytes(&job->output));
     if (job->duty == ROSTER_OWNS && job->is_unreached && !confirm_is_decisive(runner, job)) {
         confirm_request(runner, job);
     } else if (counts && (is_awaited || is_news(runner, job, check))) {

@@ -79,10 +79,11 @@ bool check_is_new(const struct registry_item *check)
     return check->modify_index == check->create_index || !has(check, REGISTRY_CHECK_OUTPUT);
 }
 
-bool check_cause_is_changed(const struct registry_item *check, enum registry_status status,
+bool check_result_is_urgent(const struct registry_item *check, enum registry_status status,
                             struct rk_bytes output)
 {
-    return (registry_output_kind(output) == REGISTRY_OUTPUT_NOT_RUN) !=
+    return status != registry_check_status(check) || check_is_new(check) ||
+           (registry_output_kind(output) == REGISTRY_OUTPUT_NOT_RUN) !=
                registry_check_is_declined(&check->record) ||
            (status == REGISTRY_CRITICAL &&
             registry_output_read(output).cause != registry_check_cause(check));

@@ -30,8 +30,9 @@ uint64_t check_definition_hash(const struct registry_item *check);
 /* Whether no result has been recorded for the check yet. */
 bool check_is_new(const struct registry_item *check);
 
-/* Whether a result changes the output in a way that decides about the removal or displacement of the instance. */
-bool check_cause_is_changed(const struct registry_item *check, enum registry_status status,
+/* Whether a result must be recorded at once: it is the first, has another status, or changes the output in a way that decides
+ * about the removal or displacement of the instance. Any other change waits for CHECK_OUTPUT_EVERY_MS. */
+bool check_result_is_urgent(const struct registry_item *check, enum registry_status status,
                             struct rk_bytes output);
 
 /* The number of failures in a row that first changes the status of a passing check. */

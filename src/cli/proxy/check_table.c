@@ -163,8 +163,7 @@ static bool result_take(struct proxy_check *check, const struct probe_result *re
                   rk_utf8_prefix_size(result->output.data, result->output.size,
                                       REGISTRY_TEXT_SIZE_MAX - (uint32_t)check->news.size));
     const struct rk_bytes output = rk_buf_bytes(&check->news);
-    if (is_awaited || status != registry_check_status(item) || check_is_new(item) ||
-        check_cause_is_changed(item, status, output)) {
+    if (is_awaited || check_result_is_urgent(item, status, output)) {
         return true;
     }
     if (now_ms >= check->output_due_ms &&
