@@ -433,7 +433,8 @@ static void targets_warn(struct api_call *call, const struct registration *regis
     }
 }
 
-/* A host that runs instances of its own takes all of its instances with it when it fails (checks/host.h). */
+/* A host that runs instances of its own takes all of its instances with it when it fails (checks/host.h). With local checks,
+ * another address is expected to be a container's, and the proxy itself declines to check another machine. */
 static void foreign_address_warn(struct api_call *call, const struct registration *registration)
 {
     enum { INSTANCES_MAX = 64 };
@@ -445,6 +446,7 @@ static void foreign_address_warn(struct api_call *call, const struct registratio
     struct registry_walk walk;
 
     if (id.size == 0 || !registry_host_check_get(root, rk_buf_bytes(&registration->node), &host) ||
+        registry_local_address(root, host.node).size > 0 ||
         !registry_record_read(REGISTRY_SERVICE, rk_buf_bytes(&registration->service_record),
                               &service)) {
         return;

@@ -121,10 +121,10 @@ class World(contextlib.ExitStack):
     def serve(self, address: str, port: int) -> Server:
         return self.machine.run(Server, address, port)
 
-    def register(self, name: str, target: str = "", port: int = 0, **fields: object) -> Any:
+    def register(self, name: str, target: str = "", port: int = 0, address: str = "", **fields: object) -> Any:
         kind = "HTTP" if "/" in target else "TCP"
         checks = [{kind: target, "Interval": "1s"} | fields] if target else []
-        body = {"Name": "web", "ID": name, "Port": port, "Checks": checks}
+        body = {"Name": "web", "ID": name, "Address": address, "Port": port, "Checks": checks}
         got = self.machine.run(self.proxy.request, "PUT", "/v1/agent/service/register", body)
         same(got.status, 200, got.body)
         return got
@@ -165,9 +165,9 @@ def test_the_proxy_reaches_its_machine_and_its_containers_and_nothing_else() -> 
         world.serve("127.0.0.1", 81)
         public = world.serve("10.0.0.20", 82)
         world.start(LOCAL)
-        got = world.register("container", "http://172.17.0.2/")
-        same(got.headers.get("X-Raftkv-Warning"), None)
         world.register("loopback", "http://127.0.0.1:81/")
+        got = world.register("container", "http://172.17.0.2/", 80, "172.17.0.2")
+        same(got.headers.get("X-Raftkv-Warning"), None)
         world.register("path", "/health", 81)
         world.register("public", "localhost:82", 82)
         world.register("closed", "localhost:83")
