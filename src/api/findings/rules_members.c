@@ -23,6 +23,7 @@ bool rules_is_unreachable(const struct node_view *leader, const struct node_view
 struct votes {
     uint32_t voters;
     uint32_t able;
+    uint32_t coming; /* learners that will be additional voters */
 };
 
 static struct votes votes_count(const struct node_view *leader)
@@ -32,6 +33,7 @@ static struct votes votes_count(const struct node_view *leader)
     for (uint32_t i = 0; i < leader->members_count; i++) {
         const struct node_view_member *member = &leader->members[i];
         votes.voters += member->is_voter;
+        votes.coming += member->is_learner && member->wants_vote && member->replaces == 0;
         votes.able += member->is_voter && !rules_is_unreachable(leader, member) &&
                       member->differs == 0 && !member->is_recovering;
     }
@@ -57,6 +59,9 @@ static void check_tolerance(const struct node_view *leader, struct findings *fin
         finding_of(FINDING_NO_TOLERANCE, "", "%u of %u voters can vote", votes.able, votes.voters);
     if (votes.able < votes.voters) {
         FINDING_SET(finding.remedy, "Bring the other voters back before you stop any member.");
+    } else if (votes.voters + votes.coming >= 3) {
+        FINDING_SET(finding.remedy, "Start the members that are still learners. Each becomes a "
+                                    "voter when it has caught up.");
     } else {
         FINDING_SET(finding.quorum_remedy,
                     "Grow it to three voters with `raftkv member add NAME PEER_ADDR`, or with "

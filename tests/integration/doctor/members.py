@@ -203,6 +203,16 @@ def test_member_that_never_came_up_is_removed(cluster):
     cluster.is_healthy()
 
 
+def test_cluster_that_awaits_its_third_voter_is_not_told_to_add_one(_):
+    with Patient(2) as cluster:
+        check("member add" in cluster.finds("no-tolerance", "warning")["remedy"], "no advice to grow")
+        member = {"name": "n3", "peer_address": f"{HOST}:{free_port()}"}
+        same(cluster.nodes[0].request("POST", "/v1/cluster/members", member).status, 200)
+        cluster.finds("unreachable", "critical", "n3", "never come up")
+        remedy = cluster.finds("no-tolerance", "warning")["remedy"]
+        check("still learners" in remedy and "member add" not in remedy, remedy)
+
+
 def test_diverged_member_is_repaired(cluster):
     if b"put_applied_otherwise" not in Path(RAFTKVD).read_bytes():
         raise unittest.SkipTest("raftkvd was built without --enable-test-hooks")
