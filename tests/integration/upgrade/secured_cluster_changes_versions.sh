@@ -1,7 +1,8 @@
 #!/bin/bash
 # The previous release sets up a secured cluster and a proxy. They are upgraded and downgraded in a random order, while
-# programs behind the proxy write and hold a lock. No acknowledged write, lock or instance is lost, no lookup misses an
-# instance, and no file is edited. SEED selects the order.
+# programs behind the proxy write and hold a lock, for which two commands of that release wait. No acknowledged write,
+# lock or instance is lost, no lookup misses an instance, and no file is edited. The feature level stays below that of
+# lock queues until a command of the new version waits too. Each waiter then gets one turn. SEED selects the order.
 # shellcheck disable=SC2317 # wait_for calls the conditions
 if [ "${1:-}" != --inside ]; then
     if ! unshare --net ip link set lo up 2>/dev/null; then
@@ -26,6 +27,7 @@ END
 
 NEW_RELEASE=$(dirname "$(command -v raftkvd)")
 PATH=$OLD_RELEASE:$PATH
+QUEUE_LEVEL=14
 
 proxied() { # METHOD PATH [BODY]
     curl -sf --noproxy '*' -m 30 -X "$1" ${3:+-d "$3"} "http://127.0.0.1:$PORT/v1/$2"
@@ -64,6 +66,45 @@ holder() {
     proxied GET 'kv/jobs/lock?recurse' | jq -ce '.[] | select(.Session) | [.Session, .LockIndex]'
 }
 
+# Starts the `raftkv lock` that PATH has now. Its command records its turn, which ends when it reads a line from the pipe
+# `go`. The TTL is short enough that the session needs renewals between the restarts.
+contender_start() { # NAME MACHINE [FLAG...]
+    # shellcheck disable=SC2016 # the command expands these
+    RAFTKV_CLIENT_ENV=$WORK/$2/client.env raftkv lock "${@:3}" --ttl $((15 * SLOW))s jobs/lock -- \
+        sh -c 'echo "begin $0 $RAFTKV_FENCE" >>turns; read -r line <go; echo "end $0" >>turns' "$1" 2>>"$1.err" &
+    contenders[$1]=$!
+    CHILDREN+=("$!")
+}
+
+has_sessions() { # COUNT
+    [ "$(on m1 session list --json | jq length)" -eq "$1" ]
+}
+
+has_turns() { # COUNT
+    [ "$(grep -c ^begin turns)" -ge "$1" ]
+}
+
+# Prints the feature level of each member.
+levels() {
+    local i
+    for i in 1 2 3; do
+        curl -sf --noproxy '*' -m 30 --cacert m1/ca.pem -H "X-Consul-Token: $(cat m1/private/management.token)" \
+            "https://$NET.$i:8500/v1/status/node"
+    done | jq -sc 'map(.feature_level)'
+}
+
+levels_are() { # COMPARISON
+    levels | jq -e "length == 3 and all(. $1)" >/dev/null
+}
+
+contenders_are_unchanged() {
+    local name
+    for name in "${!contenders[@]}"; do
+        [ -e "/proc/${contenders[$name]}" ] || fail "the raftkv lock of $name has exited: $(cat "$name.err")"
+    done
+    [ "$(cut -d ' ' -f 1,2 turns)" = "begin holder" ] || fail "the holder's turn is not the only one: $(cat turns)"
+}
+
 # These two start the program that PATH has now.
 member_restart() { # I
     kill -TERM "$(node_pids "m$1")"
@@ -88,6 +129,7 @@ nothing_is_lost() {
     proxied GET 'kv/jobs/done/?recurse' | jq -r '.[] | "\(.Key) \(.Value | @base64d)"' | sort >found
     ! comm -23 expected found | grep . || fail "acknowledged writes are lost"
     [ "$(holder)" = "$first_holder" ] || fail "the lock's holder is $(holder), not $first_holder"
+    contenders_are_unchanged
     for id in "${instances[@]}"; do
         proxied PUT "agent/check/pass/service:$id" || fail "the instance $id is lost"
     done
@@ -124,6 +166,11 @@ change_to() { # FOLDER_WITH_PROGRAMS
     rm before.rkb
     # Configuring the key history raises the feature level as far as possible.
     as "$(cat m1/private/management.token)" 200 PUT 1 history/config --cacert m1/ca.pem -d '{"Enabled": true}'
+    # Neither of these commands has to wait, so they need no queue.
+    raftkv lock --addr "127.0.0.1:$PORT" jobs/free -- true || fail "$version cannot take a free lock"
+    raftkv lock --addr "127.0.0.1:$PORT" --try jobs/lock -- true 2>/dev/null
+    [ $? -eq 75 ] || fail "--try of $version does not report that the lock is held"
+    levels_are "< $QUEUE_LEVEL" || fail "the feature levels are $(levels), although no new raftkv lock has waited"
     sha256sum --quiet -c settings || fail "a file of settings has changed"
 }
 
@@ -142,30 +189,50 @@ sha256sum m?/raftkv.conf m?/*.env >settings
 
 instances=()
 instance_add
-touch running acknowledged lookups
+touch running acknowledged lookups turns
 echo '[]' >offered
 keep_writing &
 writer=$!
 keep_looking_up &
 reader=$!
-# The command ends when it reads a line. The TTL is short enough that the session needs renewals between the restarts.
-exec {holding}> >(exec raftkv lock --addr "127.0.0.1:$PORT" --ttl $((15 * SLOW))s jobs/lock -- head -n 1)
-locker=$!
-CHILDREN+=("$writer" "$reader" "$locker")
-wait_for 30 "the lock" holder
+CHILDREN+=("$writer" "$reader")
+declare -A contenders
+mkfifo go
+exec {go}<>go
+contender_start holder m4 --addr "127.0.0.1:$PORT"
+wait_for 30 "the holder's turn" has_turns 1
 first_holder=$(holder)
+contender_start waiter-at-proxy m4 --addr "127.0.0.1:$PORT"
+contender_start waiter-at-members m1 --addr "https://$NET.1:8500,https://$NET.2:8500,https://$NET.3:8500"
+wait_for 30 "the sessions of the waiters" has_sessions 3
 nothing_is_lost
 
 RANDOM=${SEED:-1}
 change_to "$NEW_RELEASE"
 change_to "$OLD_RELEASE"
 change_to "$NEW_RELEASE"
+
+contender_start new-waiter m4 --addr "127.0.0.1:$PORT"
+wait_for 30 "the new waiter to raise the feature level" levels_are "== $QUEUE_LEVEL"
 nothing_is_lost
 
+# Each turn lasts for ten writes, which gives a second holder the time to show itself.
+for ((turn = 1; turn <= ${#contenders[@]}; turn++)); do
+    wait_for 60 "turn $turn" has_turns $turn
+    wait_for 30 "more writes" has_written $(($(wc -l <acknowledged) + 10))
+    echo >&"$go"
+done
+for name in "${!contenders[@]}"; do
+    wait_for 30 "the raftkv lock of $name to exit" test ! -e "/proc/${contenders[$name]}"
+    wait "${contenders[$name]}" || fail "the raftkv lock of $name exited with $?: $(cat "$name.err")"
+    [ "$(grep -c "^begin $name " turns)" -eq 1 ] || fail "$name has not had exactly one turn: $(cat turns)"
+done
+[ "$(cut -d ' ' -f 1,2 turns)" = "$(awk '$1 == "begin" { print "begin", $2; print "end", $2 }' turns)" ] ||
+    fail "turns have overlapped: $(cat turns)"
+awk '$1 == "begin" { print $3 }' turns | sort -cnu || fail "the fencing tokens do not rise: $(cat turns)"
+note "the turns went to $(awk '$1 == "begin" { print $2 }' turns | xargs)"
+
 rm running
-echo >&"$holding"
-wait_for 30 "raftkv lock to exit" test ! -e /proc/$locker
-wait $locker || fail "raftkv lock exited with $?"
 wait $writer $reader
 [ "$(cut -d ' ' -f 1 lookups | sort -u | wc -l)" -eq 4 ] || fail "a server has answered no lookup"
 note "$(wc -l <acknowledged) writes were acknowledged, and $(wc -l <lookups) lookups were complete"
