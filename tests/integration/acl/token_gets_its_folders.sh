@@ -105,9 +105,13 @@ may full kv revert staging/shop --recurse --yes
 note "an update replaces the folders of one token, and keeps its other policies"
 echo 'key_prefix "other/" { policy = "write" }' >other.hcl
 may admin acl policy create other other.hcl
-create mixed --policy other --write staging/shop
+# The policies of an invited machine begin with "raftkv-", like those of folders.
+echo 'key_prefix "machine/" { policy = "write" }' >machine.hcl
+may admin acl policy create raftkv-machine-m machine.hcl
+create mixed --policy other --policy raftkv-machine-m --write staging/shop
 may admin acl token update "$(own mixed .AccessorID)" --read prod/shop
 may mixed kv put other/a 1
+may mixed kv put machine/a 1
 may mixed kv get prod/shop/a
 may_not mixed kv put staging/shop/a 1
 may admin acl token delete "$(own full .AccessorID)"
