@@ -134,6 +134,20 @@ wait "$unit"
 # The loss is noticed while the command runs, or else at the end of the wait.
 [[ $(raftkv lock short --at-least 500ms -- raftkv kv delete short 2>&1) == *"short was lost"* ]] || fail "a lost lock is not reported"
 
+note "--at-least with a lock that is lost while the command runs, or after it has exited"
+job_start cut cut --at-least 1h
+job_await cut
+must kv delete cut
+wait "${JOBS[cut]}"
+[[ $? = 1 && $(<"$WORK/cut.err") == *"the command was stopped"* ]] || fail "the loss is no failure: $(<"$WORK/cut.err")"
+job_start ended ended --at-least 1h --ttl 5s
+job_await ended
+echo >"$WORK/ended.fifo"
+wait_for 20 "the command's end" has_no_child "${JOBS[ended]}"
+must session destroy "$(fetch 1 /v1/kv/ended | jq -r '.[0].Session')"
+wait "${JOBS[ended]}" || fail "the loss has replaced the status of the finished command with $?"
+grep -q "lost before the time" "$WORK/ended.err" || fail "no warning: $(<"$WORK/ended.err")"
+
 note "a short TTL"
 expect_exit 0 '"TTL":"10000ms"' lock brief --ttl 5s -- raftkv session list --json
 expect_exit 0 '"Exact":true' lock brief --ttl 5s -- raftkv session list --json
