@@ -69,7 +69,7 @@ container_joins_again() {
 
 must cluster init "n1=$NET.1" --dir m1 >/dev/null
 root=$(cat m1/private/management.token)
-ports_choose 12
+ports_choose 14
 
 note "a copy of a live machine, and a machine that has just rebooted, join again"
 for machine in m3:original m4:rebooted; do
@@ -85,6 +85,7 @@ keeper=$!
 CHILDREN+=("$keeper")
 copy m3 m5
 copy m3 m11
+copy m3 m12
 sed -i "s/^PROXY_PORT=.*/PROXY_PORT=$((PORT + 11))/" m11/proxy.env
 pipe m11 stopped '' >m11.said 2>&1 & # its proxy is not running
 stopped_join=$!
@@ -96,6 +97,25 @@ copy_join=$!
 pipe m4 other '' >m4.said 2>&1 &
 reboot_join=$!
 pipe m5 chosen '' --node chosen >m5.said 2>&1 || fail "cannot name a copy: $(cat m5.said)"
+
+note "a copy whose proxy has yet to decide on its name joins again"
+# The proxy cannot decide, because its member is a mock that has no list of checks.
+mkdir -p mock/v1/status mock/v1/agent
+echo '{"ready": true, "leader": "n1", "cluster_id": "mock"}' >mock/v1/status/node
+echo '{"Config": {"NodeName": "original"}}' >mock/v1/agent/self
+python3 -m http.server --bind 127.0.0.1 --directory mock $((PORT + 13)) >/dev/null 2>&1 &
+CHILDREN+=($!)
+sed -i "s/^PROXY_PORT=.*/PROXY_PORT=$((PORT + 12))/" m12/proxy.env
+setsid -f sh -c 'echo $$ >m12/proxy.pid && exec "$@"' sh raftkv proxy --default-token-file "$(realpath m12)/proxy.token" \
+    --listen "127.0.0.1:$((PORT + 12))" --addr "http://127.0.0.1:$((PORT + 13))" --node original >m12/proxy.log 2>&1
+# shellcheck disable=SC2317 # wait_for calls it
+is_deciding() {
+    http GET "http://127.0.0.1:$((PORT + 12))/v1/agent/self"
+    [[ $STATUS = 200 && $(header X-Raftkv-Name-Pending) = original ]]
+}
+wait_for 20 "the undecided proxy" is_deciding
+pipe m12 undecided '' >m12.said 2>&1 &
+undecided_join=$!
 
 note "a system container joins again"
 pipe m2 n2 '' >/dev/null || fail "cannot join"
@@ -208,9 +228,10 @@ wait "$copy_join" || fail "the copy cannot join: $(cat m3.said)"
 wait "$stopped_join" || fail "the copy without a proxy cannot join: $(cat m11.said)"
 wait "$reboot_join" || fail "the rebooted machine cannot join: $(cat m4.said)"
 wait "$edited_join" || fail "the edited copy cannot join: $(cat m10.said)"
+wait "$undecided_join" || fail "the copy with an undecided proxy cannot join: $(cat m12.said)"
 kill "$keeper"
-for machine in m3:copy m4:rebooted m5:chosen m10:edited m11:stopped; do
+for machine in m3:copy m4:rebooted m5:chosen m10:edited m11:stopped m12:undecided; do
     grep -qx "RAFTKV_PROXY_NODE=${machine#*:}" "${machine%:*}/proxy.env" || fail "$machine: $(cat "${machine%:*}.said")"
 done
-! grep deregister m3.said m5.said m10.said m11.said || fail "a copy is told to remove the original's instances"
+! grep deregister m3.said m5.said m10.said m11.said m12.said || fail "a copy is told to remove the original's instances"
 machines_finish
