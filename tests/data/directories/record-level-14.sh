@@ -34,11 +34,21 @@ use_level_14() { # KEY
     send "kv/$1?release=$first" kept
 }
 
+# The requests of a proxy with --local-checks.
+local_check_register() { # HOST
+    local proxy=(-H "X-Raftkv-Node: $1" -H 'X-Raftkv-Local-Checks: on')
+    send agent/check/register '{"Name": "_raftkv_proxy", "TTL": "87600h", "Status": "passing"}' "${proxy[@]}"
+    send agent/check/pass/_raftkv_proxy '' "${proxy[@]}"
+    send agent/service/register "{\"Name\": \"$1\", \"Check\": {\"TCP\": \"localhost:1\", \"Interval\": \"1h\"}}" "${proxy[@]}"
+}
+
 # An erasure takes a snapshot.
 send kv/forgot 1
 use_level_14 in-snapshot
+local_check_register in-snapshot
 as "$TOKEN" 200 DELETE 1 history/kv/forgot
 log_comes_to_say 1 event=erased
 use_level_14 in-log
+local_check_register in-log
 pack level-14
 finish

@@ -221,8 +221,13 @@ directory_open level-13
 expect_field catalog/service/db 'map(.ServiceID)' '["standby","successor"]'
 node_stop 1
 
-# Each lock has been handed over once, and its queue goes on in the recorded order.
 directory_open level-14
+# Each host's proxy is given its check to run. This comes first, because the proxies' own checks soon expire.
+for host in in-snapshot in-log; do
+    fetch 1 /v1/agent/checks -H "X-Consul-Token: $TOKEN" -H "X-Raftkv-Node: $host" -H 'X-Raftkv-Local-Checks: list' -f |
+        grep -a "service:$host" >/dev/null || fail "the host $host has no local check"
+done
+# Each lock has been handed over once, and its queue goes on in the recorded order.
 for key in in-snapshot in-log; do
     expect_field "locks?prefix=$key" '.[0] | [.SessionName, .Waiters[].SessionName]' '["second","third","fourth"]'
     as "$TOKEN" 200 PUT 1 "session/destroy/$(jq -r '.[0].Session' <<<"$BODY")"
