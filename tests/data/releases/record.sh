@@ -18,12 +18,12 @@ ARCHIVE=$HERE/$1${2:+-encrypted}.tar.gz OUT=$WORK/out
 . "$TESTS_DIR/integration/upgrade/release.sh"
 
 TOKEN=11ba8095-5c03-5bf5-b00a-d0512eeaaeb7
-RAFTKVD=$OLD_RAFTKVD TEST_FLAGS=() KEYS=() PATHS=('kv/?recurse' session/list)
+RAFTKVD=$OLD_RAFTKVD TEST_FLAGS=() KEYS=() LIVE_HOSTS=() PATHS=('kv/?recurse' session/list)
 SERVICE_PORT=8000 # services with one port count as one process, which tries one candidate at a time
 export RAFTKV_TOKEN=$TOKEN
 
-send() { # PATH [BODY]
-    as "$TOKEN" 200 PUT 1 "$1" --data-binary "${2:-}"
+send() { # PATH [BODY [CURL OPTION...]]
+    as "$TOKEN" 200 PUT 1 "$1" --data-binary "${2:-}" "${@:3}"
 }
 
 cli() {
@@ -49,7 +49,45 @@ roles_share_a_port() { # NAME PORT
     jq -e 'length == 2' <<<"$BODY" >/dev/null
 }
 
-# Stores the kinds of data that the release has. No timer ends while a test has the directory open.
+is_waiting() { # SESSION
+    as "$TOKEN" 200 GET 1 locks
+    [[ $BODY == *$1* ]]
+}
+
+# Each request waits until the node stops, which leaves its place in the queue.
+waiters_add() { # NAME
+    local waiter session
+    for waiter in first second; do
+        send session/create "{\"Name\": \"$1-$waiter\", \"Checks\": []}"
+        session=$(jq -r .ID <<<"$BODY")
+        fetch 1 "/v1/locks/$1/lock?acquire=$session&queue=1h" -X PUT -H "X-Consul-Token: $TOKEN" -m 3600 >/dev/null &
+        wait_for 10 "the $waiter waiter" is_waiting "$session"
+    done
+}
+
+# Sends the requests of a proxy with --local-checks. Its host and its one instance have the same name.
+# Proxies with the same notes would count as one machine that was renamed.
+machine_add() { # NAME
+    local proxy=(-H "X-Raftkv-Node: $1" -H 'X-Raftkv-Local-Checks: on')
+    send agent/check/register "{\"Name\": \"_raftkv_proxy\", \"TTL\": \"87600h\", \"Status\": \"passing\", \"Notes\": \"$1\"}" "${proxy[@]}"
+    send agent/service/register "{\"Name\": \"$1\", \"Check\": {\"TCP\": \"localhost:1\", \"Interval\": \"1h\"}}" "${proxy[@]}"
+}
+
+proxies_renew() {
+    local host
+    for host in "${LIVE_HOSTS[@]}"; do
+        send agent/check/pass/_raftkv_proxy '' -H "X-Raftkv-Node: $host" -H 'X-Raftkv-Local-Checks: on'
+    done
+}
+
+is_marked_dead() { # NAME
+    proxies_renew
+    as "$TOKEN" 200 GET 1 "health/checks/$1"
+    [[ $BODY == *_raftkv_dead:* ]]
+}
+
+# Stores the kinds of data that the release has. No timer ends while a test has the directory open, except that a proxy's
+# check expires and a waiter's place lapses. No recorded response shows either of these.
 populate() { # NAME
     printf '\0\377\n' >"$WORK/binary"
     send "kv/$1/binary?flags=42" "@$WORK/binary"
@@ -113,6 +151,14 @@ populate() { # NAME
     [ "$OLD_LEVEL" -ge 13 ] || return 0
     wait_for 20 "a standby beside another role" roles_share_a_port "$1-roles" $((SERVICE_PORT++))
     PATHS+=("catalog/service/$1-roles")
+
+    [ "$OLD_LEVEL" -ge 14 ] || return 0
+    waiters_add "$1"
+    machine_add "$1-local"
+    LIVE_HOSTS+=("$1-local")
+    machine_add "$1-dead"
+    wait_for 30 "the mark of a dead machine" is_marked_dead "$1-dead"
+    PATHS+=("catalog/service/$1-local" "health/checks/$1-dead")
 }
 
 has_snapshot() {
@@ -144,6 +190,7 @@ for path in "${PATHS[@]}"; do
     jq --arg path "$path" '{($path): .}' <<<"$BODY" >>"$WORK/responses" || fail "$path: $BODY"
 done
 jq -s add "$WORK/responses" >"$OUT/responses.json"
+proxies_renew
 cli snapshot save "$OUT/backup.rkb" "${KEYS[@]}"
 cli kv export >"$OUT/export.json"
 node_stop 1

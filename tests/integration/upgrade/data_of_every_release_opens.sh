@@ -32,6 +32,39 @@ expect_responses() { # WHAT CONDITION [IGNORED]
     [ -z "$differences" ] || fail "$1 of $release: $differences"
 }
 
+# The names under which record.sh has stored the data of feature level 14, if the release has that level.
+level_14_names() {
+    jq -r 'keys[] | capture("^catalog/service/(?<name>.*)-local$").name' "$OLD/responses.json"
+}
+
+# Call this first, because the check of a proxy that is not running soon expires.
+expect_local_checks() { # WHAT
+    local name
+    for name in $(level_14_names); do
+        fetch 1 /v1/agent/checks -f -H "X-Consul-Token: $RAFTKV_TOKEN" -H "X-Raftkv-Node: $name-local" -H 'X-Raftkv-Local-Checks: list' |
+            grep -a "service:$name-local" >/dev/null || fail "$1 of $release: $name-local has no local check"
+    done
+}
+
+# shellcheck disable=SC2317 # wait_for calls it
+has_waiters() { # KEY FILTER
+    as "$RAFTKV_TOKEN" 200 GET 1 "locks?prefix=$1"
+    jq -e "[.[0].Waiters[]?.SessionName] | $2" <<<"$BODY" >/dev/null
+}
+
+# A listing hides a lapsed place until its session asks again. They ask in reverse, so only the stored queue gives the order.
+expect_queues() {
+    local name waiter session
+    for name in $(level_14_names); do
+        for waiter in "$name-second" "$name-first"; do
+            session=$(jq -r --arg name "$waiter" '."session/list"[] | select(.Name == $name).ID' "$OLD/responses.json")
+            fetch 1 "/v1/locks/$name/lock?acquire=$session&queue=1h" -X PUT -H "X-Consul-Token: $RAFTKV_TOKEN" -m 3600 >/dev/null &
+            wait_for 10 "the place of $waiter" has_waiters "$name/lock" "index(\"$waiter\")"
+        done
+        wait_for 10 "the recorded order in $release" has_waiters "$name/lock" ". == [\"$name-first\", \"$name-second\"]"
+    done
+}
+
 start_empty() {
     node_stop 1
     rm -rf "$WORK/d1"
@@ -48,11 +81,14 @@ for release in "${RELEASES[@]}"; do
 
     mv "$OLD/data" "$WORK/d1"
     cluster_start
+    expect_local_checks directory
     expect_responses directory true
+    expect_queues
 
     start_empty
     cli snapshot restore "$OLD/backup.rkb" "${FLAGS[@]}"
-    # A restore assigns new indexes, and starts each rollout again with a new version. The node has another ID.
+    expect_local_checks backup
+    # A restore empties the queues of locks, assigns new indexes, and starts each rollout again with a new version. The node has another ID.
     expect_responses backup 'startswith("apps/versions/") | not' ' (Create|Modify|)Index$|^catalog/.* ID$'
 
     start_empty
