@@ -204,6 +204,24 @@ bool registry_walk_service_unchanged(const struct registry_walk *walk, struct rk
     return true;
 }
 
+bool registry_service_next_change(const struct registry_root *root, struct rk_bytes service,
+                                  raft_index since, struct rk_bytes *position)
+{
+    struct registry_walk walk;
+
+    order_begin(&walk, root, REGISTRY_ORDER_SERVICE, service);
+    const struct rk_bytes prefix = registry_key_bytes(&walk.prefix);
+    registry_key_add(&walk.prefix, *position);
+    const struct omap_cut start = {.key = registry_key_bytes(&walk.prefix), .side = OMAP_AFTER};
+    const struct omap_item *changed = omap_next_change(walk.map, start, since);
+    if (changed == NULL || !rk_bytes_has_prefix(omap_item_key(changed), prefix)) {
+        return false;
+    }
+    const struct rk_bytes key = omap_item_key(changed);
+    *position = (struct rk_bytes){.data = key.data + prefix.size, .size = key.size - prefix.size};
+    return true;
+}
+
 void registry_walk_on_node(struct registry_walk *walk, const struct registry_root *root,
                            struct rk_bytes service, struct rk_bytes node)
 {

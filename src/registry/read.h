@@ -57,6 +57,9 @@ void registry_walk_service_seek(struct registry_walk *walk, struct rk_bytes node
  * Changes from before the state was loaded, and the maintenance of the whole service, are not taken into account. */
 bool registry_walk_service_unchanged(const struct registry_walk *walk, struct rk_bytes position,
                                      raft_index since, struct rk_bytes *ret);
+/* Advances *position to the next instance of the service that has changed since the index `since`, by the same rules. */
+bool registry_service_next_change(const struct registry_root *root, struct rk_bytes service,
+                                  raft_index since, struct rk_bytes *position);
 /* The instances of a service that the node has. */
 void registry_walk_on_node(struct registry_walk *walk, const struct registry_root *root,
                            struct rk_bytes service, struct rk_bytes node);

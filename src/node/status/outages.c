@@ -1,6 +1,7 @@
 #include "node/status/outages.h"
 
 #include "api/catalog/catalog_checks.h"
+#include "base/equal.h"
 #include "base/min.h"
 #include "registry/check.h"
 #include "registry/maintenance.h"
@@ -223,14 +224,58 @@ static void follow_state(struct outages *outages, const struct sm *sm, raft_inde
     outages->swept[0] = outages->search.service[0] = '\0';
 }
 
+static bool has_critical_check(const struct registry_root *root, struct rk_bytes position)
+{
+    const struct rk_bytes node = registry_key_take(&position);
+    struct registry_item check;
+    struct registry_walk walk;
+
+    for (registry_walk_checks(&walk, root, node, position); registry_walk_next(&walk, &check);) {
+        if (registry_check_status(&check) == REGISTRY_CRITICAL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+struct entry_visit {
+    struct outages *outages;
+    struct registry_root root;
+};
+
+/* Spares most registrations a search: the entry has changed only instances other than the witness, or left them critical if
+ * the service is down. Removals are in sm_losses(), and an entry that drains a whole service changes no instance.
+ * An outdated witness does no harm, because a search that is due or running sees the change by itself. */
+static bool is_unaffected(const struct entry_visit *visit, struct rk_bytes service)
+{
+    const struct outages *outages = visit->outages;
+    const struct omap_item *item = omap_find(outages->services.root, service);
+    struct rk_bytes position = rk_bytes_of("");
+    struct omap_entry known;
+
+    if (item == NULL) {
+        return false;
+    }
+    omap_item_read(item, &known);
+    while (registry_service_next_change(&visit->root, service, outages->seen_index, &position)) {
+        if (known.value.size > 0 ? rk_bytes_equal(position, known.value)
+                                 : !has_critical_check(&visit->root, position)) {
+            return false;
+        }
+    }
+    return position.size > 0;
+}
+
 static void row_changed(void *context, const struct omap_item *item)
 {
+    const struct entry_visit *visit = context;
     struct omap_entry row;
     struct rk_bytes service;
 
     omap_item_read(item, &row);
-    if (registry_change_of(&row, &service) == REGISTRY_ONE_SERVICE) {
-        omap_put(context, &(struct omap_entry){.key = service});
+    if (registry_change_of(&row, &service) == REGISTRY_ONE_SERVICE &&
+        !is_unaffected(visit, service)) {
+        omap_put(&visit->outages->due, &(struct omap_entry){.key = service});
     }
 }
 
@@ -240,11 +285,12 @@ void outages_applied(struct outages *outages, const struct sm *sm, raft_index in
     const struct sm_losses *losses = sm_losses(sm);
 
     follow_state(outages, sm, replayed_index);
+    struct entry_visit visit = {outages, sm_registry(sm)};
     struct omap_changes changes = {.after = outages->seen_index,
                                    .budget = UINT32_MAX, /* the entry has written them all */
                                    .visit = row_changed,
-                                   .context = &outages->due};
-    const bool is_complete = omap_visit_changes(sm_registry(sm).rows, &changes);
+                                   .context = &visit};
+    const bool is_complete = omap_visit_changes(visit.root.rows, &changes);
     outages->seen_index = index;
     for (struct rk_bytes rest = rk_buf_bytes(&losses->services); rest.size > 0;) {
         omap_put(&outages->due, &(struct omap_entry){.key = registry_key_take(&rest)});

@@ -1,6 +1,6 @@
 /* outages.h -- notices on every member when a service loses its last healthy instance, and when it gets one.
  *
- * It remembers one healthy instance of each service, the witness, so most changes cost one look at that instance. If the
+ * It remembers one healthy instance of each service, the witness, so changes of other instances need no search. If the
  * witness fails, a search for another runs a slice at a time. Changes during such a search are judged together.
  *
  * Thread: the node thread. */

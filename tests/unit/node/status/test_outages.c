@@ -2,6 +2,7 @@
 #include <check.h>
 #include <stdio.h>
 
+#include "api/catalog/catalog_checks.h"
 #include "base/prng.h"
 #include "node/status/outages.h"
 #include "registry/check.h"
@@ -125,6 +126,97 @@ START_TEST(each_entry_that_changes_a_small_service_is_logged_at_once)
 }
 END_TEST
 
+/* Judges the service from scratch, as a lookup with ?passing does. */
+static bool is_up(const char *service)
+{
+    const struct sm_root root = sm_view(sm);
+    struct catalog_instance it = {.node.is_member = false};
+    struct registry_walk walk;
+
+    registry_walk_service(&walk, &root.registry, bytes_of(service));
+    while (registry_walk_next(&walk, &it.service)) {
+        if (catalog_instance_status(&root, &it) != REGISTRY_CRITICAL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void drain(const char *service, bool is_on)
+{
+    struct sm_command command = {.type = SM_COMMAND_MAINTENANCE};
+    struct rk_buf record;
+    struct registry_writer writer = {.kind = REGISTRY_CHECK, .buf = &record};
+
+    rk_buf_init(&record, REGISTRY_RECORD_SIZE_MAX);
+    quick_assert(!is_on || registry_put_text(&writer, REGISTRY_CHECK_NAME, bytes_of("m")));
+    command.maintenance = (struct registry_maintenance){bytes_of(service), rk_buf_bytes(&record)};
+    apply_to(sm, &command);
+    rk_buf_done(&record);
+}
+
+static const char *pick(struct rk_prng *prng, const char *first, const char *second)
+{
+    return rk_prng_next(prng) % 2 == 0 ? first : second;
+}
+
+/* An ID can pass from one service to the other, and a host's check affects several instances in one entry. */
+static void change_at_random(struct rk_prng *prng)
+{
+    const char *host = pick(prng, "h1", "h2");
+    const char *id = pick(prng, "i", "j");
+    const char *service = pick(prng, "a", "ab");
+    const uint64_t kind = rk_prng_next(prng) % 12;
+    const enum registry_status status =
+        rk_prng_next(prng) % 3 == 0 ? REGISTRY_CRITICAL : REGISTRY_PASSING;
+    struct sm_command command = deregister_command(host, id);
+    struct registration_parts parts;
+
+    if (kind == 0) {
+        drain(service, status == REGISTRY_CRITICAL);
+        return;
+    }
+    registration_parts_init(&parts);
+    if (kind > 1) {
+        command = (struct sm_command){.type = SM_COMMAND_CATALOG_REGISTER};
+        command.registration = registration_begin(&parts, host, "127.0.0.1");
+    }
+    if (kind > 3) {
+        registration_service(&parts, &command.registration, id, service, 0);
+        registration_check(&parts, &command.registration, id, id, status);
+    } else if (kind > 1) {
+        registration_check(&parts, &command.registration, "host", "", status);
+    }
+    apply_to(sm, &command);
+    registration_parts_done(&parts);
+}
+
+START_TEST(log_agrees_with_lookups_under_renames_drains_and_host_checks)
+{
+    static const char *const names[] = {"a", "ab"};
+    bool was_up[2] = {false, false};
+    struct rk_prng prng;
+
+    rk_prng_seed(&prng, (uint64_t)_i);
+    for (uint32_t step = 0; step < 150; step++) { /* stays below the limit of lines */
+        change_at_random(&prng);
+        const char *lines = log_capture_take();
+        uint32_t changes_count = 0;
+        for (uint32_t i = 0; i < 2; i++) {
+            char line[64];
+            if (is_up(names[i]) != was_up[i]) {
+                was_up[i] = !was_up[i];
+                changes_count++;
+                (void)snprintf(line, sizeof(line), "service_%s service=%s ",
+                               was_up[i] ? "up" : "down", names[i]);
+                ck_assert_msg(strstr(lines, line) != NULL, "step %u lacks \"%s\"", step, line);
+            }
+        }
+        ck_assert_uint_eq(count_in(lines, "\n"), changes_count);
+    }
+}
+END_TEST
+
 enum { LARGE = 1000 };
 
 static void large_service_add(void)
@@ -165,22 +257,13 @@ END_TEST
 
 START_TEST(drain_of_a_whole_service_is_logged_with_its_end)
 {
-    struct sm_command command = {.type = SM_COMMAND_MAINTENANCE};
-    struct rk_buf record;
-    struct registry_writer writer = {.kind = REGISTRY_CHECK, .buf = &record};
-
     set("web", 0, REGISTRY_PASSING);
     set("web", 1, REGISTRY_PASSING);
     expect_line("service_up");
-    rk_buf_init(&record, REGISTRY_RECORD_SIZE_MAX);
-    ck_assert(registry_put_text(&writer, REGISTRY_CHECK_NAME, bytes_of("m")));
-    command.maintenance = (struct registry_maintenance){bytes_of("web"), rk_buf_bytes(&record)};
-    apply_to(sm, &command);
+    drain("web", true);
     expect_line("service_down service=web cause=drain");
-    command.maintenance.record.size = 0;
-    apply_to(sm, &command);
+    drain("web", false);
     expect_line("service_up service=web cause=recovered");
-    rk_buf_done(&record);
 }
 END_TEST
 
@@ -253,6 +336,7 @@ TEST_SUITE(outages)
 {
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, each_entry_that_changes_a_small_service_is_logged_at_once);
+    tcase_add_loop_test(tcase, log_agrees_with_lookups_under_renames_drains_and_host_checks, 1, 21);
     tcase_add_test(tcase, large_service_is_searched_in_slices_and_only_once);
     tcase_add_test(tcase, instance_that_recovers_behind_the_search_is_found);
     tcase_add_test(tcase, drain_of_a_whole_service_is_logged_with_its_end);
