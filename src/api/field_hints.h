@@ -5,16 +5,10 @@
 #define RK_API_FIELD_HINTS_H
 
 #include "api/api.h"
-#include "api/guesses.h"
 #include "base/text/json_usage.h"
 
 /* Appends a hint to the error text if the body has an unknown field that resembles a known one. */
 void field_hints_explain(const struct api_call *call, const struct rk_json_usage *usage,
                          struct http_response *response);
-
-/* For the parsers of transactions, one of which is in scripts/unlinted. */
-#define field_hints_has_like guess_object_has
-#define field_hints_parts    GUESS_PART
-#define field_hints_prefixes GUESS_PREFIX
 
 #endif

@@ -1,7 +1,7 @@
 #include <string.h>
 
 #include "api/body.h"
-#include "api/field_hints.h"
+#include "api/guesses.h"
 #include "api/request.h"
 #include "api/txn/api_txn.h"
 #include "api/txn/api_txn_registry.h"
@@ -275,7 +275,7 @@ static bool extent_check(struct txn_parser *parser, const struct rk_json_value *
                          const struct txn_op *op)
 {
     return op->op.verb != SM_KV_DELETE_TREE || op->op.key.size > 0 ||
-           !field_hints_has_like(object, field_hints_prefixes, true) ||
+           !guess_object_has(object, GUESS_PREFIX, true) ||
            op_fault(parser, "Key is missing, and an unknown field seems to name the prefix");
 }
 

@@ -5,7 +5,7 @@
 #include "api/answer.h"
 #include "api/catalog/catalog_render.h"
 #include "api/catalog/registration.h"
-#include "api/field_hints.h"
+#include "api/guesses.h"
 #include "base/array.h"
 #include "base/assert.h"
 #include "base/equal.h"
@@ -194,8 +194,8 @@ bool txn_registered_take(const char *kind_name, const struct rk_json_value *oper
     }
     if (kind == REGISTRY_NODE && ret->op.verb != SM_REGISTRY_GET && !sets(ret->op.verb) &&
         node.size > 0 &&
-        (field_hints_has_like(operation, field_hints_parts, false) ||
-         field_hints_has_like(&object, field_hints_parts, false))) {
+        (guess_object_has(operation, GUESS_PART, false) ||
+         guess_object_has(&object, GUESS_PART, false))) {
         return record_fault(
             response, "an unknown field",
             "seems to name an instance or a check, but a Node operation deletes the whole node");
