@@ -333,6 +333,11 @@ static raft_index gone_index(const struct registry_root *root, uint8_t row)
     return entry.modify_index;
 }
 
+raft_index registry_check_removal_index(const struct registry_root *root)
+{
+    return gone_index(root, REGISTRY_ROW_CHECK);
+}
+
 raft_index registry_index(const struct registry_root *root, enum registry_kind kind)
 {
     const struct rk_bytes none = {.data = NULL, .size = 0};

@@ -76,6 +76,8 @@ bool registry_service_next(const struct registry_root *root, struct rk_bytes aft
                            struct rk_bytes *ret);
 /* Returns the index of the last change to any item of this kind, or 0. */
 raft_index registry_index(const struct registry_root *root, enum registry_kind kind);
+/* Returns the index at which a check was last removed, or the maintenance of a whole service began or ended. */
+raft_index registry_check_removal_index(const struct registry_root *root);
 /* Returns the index of the last change to the service's instances, their nodes or their checks. If it has
  * no instances, sets *ret_is_absent and returns the index at which any service was last removed. */
 raft_index registry_service_index(const struct registry_root *root, struct rk_bytes service,

@@ -244,7 +244,7 @@ struct entry_visit {
 };
 
 /* Spares most registrations a search: the entry has changed only instances other than the witness, or left them critical if
- * the service is down. Removals are in sm_losses(), and an entry that drains a whole service changes no instance.
+ * the service is down. Removals are in sm_losses(), and the drain of a whole service affects all instances.
  * An outdated witness does no harm, because a search that is due or running sees the change by itself. */
 static bool is_unaffected(const struct entry_visit *visit, struct rk_bytes service)
 {
@@ -253,7 +253,7 @@ static bool is_unaffected(const struct entry_visit *visit, struct rk_bytes servi
     struct rk_bytes position = rk_bytes_of("");
     struct omap_entry known;
 
-    if (item == NULL) {
+    if (item == NULL || registry_check_removal_index(&visit->root) > outages->seen_index) {
         return false;
     }
     omap_item_read(item, &known);
@@ -263,7 +263,7 @@ static bool is_unaffected(const struct entry_visit *visit, struct rk_bytes servi
             return false;
         }
     }
-    return position.size > 0;
+    return true;
 }
 
 static void row_changed(void *context, const struct omap_item *item)

@@ -6,6 +6,7 @@
 #include "base/prng.h"
 #include "node/status/outages.h"
 #include "registry/check.h"
+#include "registry/report.h"
 #include "support/registrations.h"
 #include "support/run.h"
 #include "unit/support/log_capture.h"
@@ -267,6 +268,31 @@ START_TEST(drain_of_a_whole_service_is_logged_with_its_end)
 }
 END_TEST
 
+START_TEST(end_of_a_drain_is_logged_if_its_entry_also_touches_a_critical_instance)
+{
+    struct rk_buf items;
+
+    set("web", 0, REGISTRY_PASSING);
+    set("web", 1, REGISTRY_PASSING);
+    const raft_index check_index = last_index;
+    drain("web", true);
+    (void)log_capture_take();
+    rk_buf_init(&items, REGISTRY_REPORT_SIZE_MAX);
+    registry_report_put(&items, &(struct registry_report){.verb = REGISTRY_REPORT_OVER,
+                                                          .node = bytes_of("web"),
+                                                          .modify_index = last_index});
+    registry_report_put(&items, &(struct registry_report){.verb = REGISTRY_REPORT_STATUS,
+                                                          .node = bytes_of("web-0001"),
+                                                          .id = bytes_of("c"),
+                                                          .modify_index = check_index,
+                                                          .status = REGISTRY_CRITICAL});
+    apply_to(
+        sm, &(struct sm_command){.type = SM_COMMAND_CHECK_REPORT, .reports = rk_buf_bytes(&items)});
+    expect_line("service_up service=web");
+    rk_buf_done(&items);
+}
+END_TEST
+
 START_TEST(snapshot_logs_only_the_differences)
 {
     struct sm *newer = sm_new();
@@ -340,6 +366,7 @@ TEST_SUITE(outages)
     tcase_add_test(tcase, large_service_is_searched_in_slices_and_only_once);
     tcase_add_test(tcase, instance_that_recovers_behind_the_search_is_found);
     tcase_add_test(tcase, drain_of_a_whole_service_is_logged_with_its_end);
+    tcase_add_test(tcase, end_of_a_drain_is_logged_if_its_entry_also_touches_a_critical_instance);
     tcase_add_test(tcase, snapshot_logs_only_the_differences);
     tcase_add_test(tcase, lines_beyond_the_limit_are_counted);
     tcase_add_loop_test(tcase, cause_comes_from_the_result_of_the_probe, 0,
