@@ -227,6 +227,9 @@ for host in in-snapshot in-log; do
     fetch 1 /v1/agent/checks -H "X-Consul-Token: $TOKEN" -H "X-Raftkv-Node: $host" -H 'X-Raftkv-Local-Checks: list' -f |
         grep -a "service:$host" >/dev/null || fail "the host $host has no local check"
 done
+node_stop 1
+
+directory_open level-14 # again, because the places in a queue lapse even sooner
 # Each lock has been handed over once, and its queue goes on in the recorded order.
 for key in in-snapshot in-log; do
     expect_field "locks?prefix=$key" '.[0] | [.SessionName, .Waiters[].SessionName]' '["second","third","fourth"]'

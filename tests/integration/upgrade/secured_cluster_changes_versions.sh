@@ -170,7 +170,7 @@ change_to() { # FOLDER_WITH_PROGRAMS
     raftkv lock --addr "127.0.0.1:$PORT" jobs/free -- true || fail "$version cannot take a free lock"
     raftkv lock --addr "127.0.0.1:$PORT" --try jobs/lock -- true 2>/dev/null
     [ $? -eq 75 ] || fail "--try of $version does not report that the lock is held"
-    levels_are "< $QUEUE_LEVEL" || fail "the feature levels are $(levels), although no new raftkv lock has waited"
+    levels_are "<= $OLD_LEVEL" || fail "the feature levels are $(levels), although no new raftkv lock has waited"
     sha256sum --quiet -c settings || fail "a file of settings has changed"
 }
 

@@ -15,7 +15,7 @@ HERE = Path(__file__).resolve().parent
 COPIES = 4
 EVIDENCE_LEVEL = 11
 APPS_LEVEL_MAX = 12  # the later levels change nothing for apps, and only registrations and locks raise them
-STARTING_LEVEL = min(OLD_LEVEL, APPS_LEVEL_MAX)
+STARTING_LEVEL = APPS_LEVEL_MAX if OLD_LEVEL == 13 else OLD_LEVEL  # 0.8.0 began below its highest level
 KVLOAD = BUILD / "tests/integration/kvload"
 ACKS = Path("acks")  # the outcome of each write of the load
 
@@ -77,7 +77,7 @@ def raise_to_highest_level(fleet):
     """Retries, because the leader may not know the level of a member that has just restarted."""
     def is_raised():
         fleet.put("/v1/history/config", {"Enabled": True})
-        return feature_level(fleet) == APPS_LEVEL_MAX
+        return feature_level(fleet) == max(STARTING_LEVEL, APPS_LEVEL_MAX)
     wait("the highest feature level", is_raised)
 
 

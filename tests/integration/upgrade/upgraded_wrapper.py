@@ -7,7 +7,8 @@ from request_log import RequestLog
 from running import PAUSED, PROBE, run_all
 from running_shop import Shop, expect, expect_events, expect_text, stop, text
 
-OLD_HAS_HEARTBEATS = int(os.environ["OLD_LEVEL"]) >= 10
+OLD_LEVEL = int(os.environ["OLD_LEVEL"])
+OLD_HAS_HEARTBEATS = OLD_LEVEL >= 10
 SHARED_CASES = [
     running.test_instance_leaves_discovery_before_the_program_stops,
     running.test_validator_rejects_without_revealing_settings,
@@ -25,7 +26,8 @@ def upgrade(shop: Shop) -> None:
     shop.define(Policy=PAUSED | {"ReadyTimeout": "11m"})  # raises feature level 9 to 10
     shop.api("PUT", "history/config", {"Enabled": True})  # raises it to the highest that concerns apps
     status = shop.api("GET", "status/node")
-    same(status["feature_level"], 12, "the feature level")
+    # Since 0.9.0, a new cluster begins above that level.
+    same(status["feature_level"], OLD_LEVEL if OLD_LEVEL >= 14 else 12, "the feature level")
 
 
 def test_canary_sends_heartbeats_after_the_upgrade_without_a_restart(shop: Shop) -> None:
