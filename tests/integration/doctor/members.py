@@ -205,11 +205,12 @@ def test_member_that_never_came_up_is_removed(cluster):
 
 def test_cluster_that_awaits_its_third_voter_is_not_told_to_add_one(_):
     with Patient(2) as cluster:
-        check("member add" in cluster.finds("no-tolerance", "warning")["remedy"], "no advice to grow")
+        remedy = cluster.finds("no-tolerance", "warning", evidence="2 of 2")["remedy"]
+        check("member add" in remedy, remedy)
         member = {"name": "n3", "peer_address": f"{HOST}:{free_port()}"}
         same(cluster.nodes[0].request("POST", "/v1/cluster/members", member).status, 200)
         cluster.finds("unreachable", "critical", "n3", "never come up")
-        remedy = cluster.finds("no-tolerance", "warning")["remedy"]
+        remedy = cluster.finds("no-tolerance", "warning", evidence="2 of 2")["remedy"]
         check("still learners" in remedy and "member add" not in remedy, remedy)
 
 

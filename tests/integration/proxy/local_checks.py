@@ -121,7 +121,8 @@ class World(contextlib.ExitStack):
     def serve(self, address: str, port: int) -> Server:
         return self.machine.run(Server, address, port)
 
-    def register(self, name: str, target: str = "", port: int = 0, address: str = "", **fields: object) -> Any:
+    def register(self, name: str, target: str = "", port: int = 0, address: str = "",
+                 **fields: object) -> Any:
         kind = "HTTP" if "/" in target else "TCP"
         checks = [{kind: target, "Interval": "1s"} | fields] if target else []
         body = {"Name": "web", "ID": name, "Address": address, "Port": port, "Checks": checks}
