@@ -99,8 +99,33 @@ static bool batch_compare(struct kv_file *file, struct kv_batch *batch, struct u
     return goes_on;
 }
 
+static bool scope_is_empty(const struct undo_log *log)
+{
+    struct call call = call_begin(log->cli, "GET", "/v1/kv/", log->command.key);
+
+    call.is_paced = true;
+    url_query(&call.url, "keys&limit=1");
+    const bool is_empty = !call_send(&call) && call.response.status == HTTP_STATUS_NOT_FOUND;
+    call_done(&call);
+    return is_empty;
+}
+
+static bool new_key_expect(struct kv_file *file, struct undo_log *log)
+{
+    struct kv_file_entry entry;
+    bool has = false;
+
+    if (kv_file_next(file, &entry, &has) != RK_OK || !has) {
+        return false;
+    }
+    undo_log_expect(log, entry.stored_key, file->number - 1, 0);
+    return true;
+}
+
 void import_undo_survey(struct kv_file *file, struct undo_log *log)
 {
+    /* Most large imports fill a new folder, and one request then replaces the reading of every key. */
+    const bool is_all_new = log->total > KV_BATCH_OPS_MAX && scope_is_empty(log);
     const struct kv_file_position start = kv_file_tell(file);
     struct progress progress;
     struct kv_batch batch;
@@ -108,7 +133,9 @@ void import_undo_survey(struct kv_file *file, struct undo_log *log)
     kv_batch_init(&batch, KV_BATCH_OPS_MAX);
     progress_begin(&progress, log->cli->err, "comparing", "keys", log->total);
     while (file->number < log->total && !log->lacks_changes) {
-        log->lacks_changes = !undo_log_fits(log) || !batch_compare(file, &batch, log);
+        log->lacks_changes =
+            !undo_log_fits(log) ||
+            !(is_all_new ? new_key_expect(file, log) : batch_compare(file, &batch, log));
         progress_show(&progress, file->number);
     }
     progress_end(&progress);

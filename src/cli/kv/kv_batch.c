@@ -55,13 +55,17 @@ void kv_batch_add(struct kv_batch *batch, const char *verb, const struct kv_file
 {
     struct rk_buf *body = &batch->body;
 
-    rk_buf_printf(body, "%s{\"KV\":{\"Verb\":\"%s\",\"%s\":", batch->ops_count == 0 ? "[" : ",",
-                  verb, entry->is_bytes ? "KeyBytes" : "Key");
+    rk_buf_append_byte(body, batch->ops_count == 0 ? '[' : ',');
+    rk_buf_append_text(body, "{\"KV\":{\"Verb\":\"");
+    rk_buf_append_text(body, verb);
+    rk_buf_append_text(body, entry->is_bytes ? "\",\"KeyBytes\":" : "\",\"Key\":");
     rk_buf_append(body, entry->key.data, entry->key.size);
     if (index != 0) {
         rk_buf_printf(body, ",\"Index\":%llu", (unsigned long long)index);
     }
-    rk_buf_printf(body, ",\"Flags\":%llu,\"Value\":\"", (unsigned long long)entry->flags);
+    rk_buf_append_text(body, ",\"Flags\":");
+    rk_buf_append_u64(body, entry->flags);
+    rk_buf_append_text(body, ",\"Value\":\"");
     rk_base64_encode(entry->value, body);
     rk_buf_append_text(body, "\"}}");
     RK_ASSERT(!body->overflowed);

@@ -284,6 +284,23 @@ def test_import_compares_values_that_exceed_one_response() -> None:
     assert state() == before
 
 
+def test_large_import_counts_its_changes_in_a_new_and_in_a_used_folder() -> None:
+    keys = folder("prod", "new", 1100) | folder("prod/cache", "new", 7)  # more than one read can compare
+    run("history", "configure", "--exclude", "prod/cache/", "--yes")
+    for same in ({}, {"prod/1099": "new"}, {"prod/cache/0003": "new"}):
+        api("DELETE", "kv/?recurse")
+        store({"other": "old"} | same)
+        done = load(keys)
+        changes = len(keys) - len(same)
+        excluded = 7 - ("prod/cache/0003" in same)
+        assert f"excludes their keys: {excluded}\n" in done.stderr, done
+        assert f"can undo {changes - excluded} of the {changes} changes" in done.stderr, done
+        assert "other clients" not in done.stderr, done
+        undo(done)
+        assert live() == {"other": "old"} | same | folder("prod/cache", "new", 7)
+    run("history", "configure", "--no-exclude", "--yes")
+
+
 def on_empty_store(case: Callable[[], None]) -> Callable[[], None]:
     @functools.wraps(case)
     def wrapped() -> None:
