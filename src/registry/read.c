@@ -174,33 +174,43 @@ void registry_walk_service_seek(struct registry_walk *walk, struct rk_bytes node
         walk->map, (struct omap_cut){.key = registry_key_bytes(&key), .side = OMAP_AFTER});
 }
 
+/* Returns the first item of the walk after the key `start` that has changed since the index, or NULL. */
+static const struct omap_item *change_after(const struct registry_walk *walk,
+                                            const struct registry_key *start, raft_index since)
+{
+    const struct omap_cut cut = {.key = registry_key_bytes(start), .side = OMAP_AFTER};
+    const struct omap_item *changed = omap_next_change(walk->map, cut, since);
+
+    return changed != NULL &&
+                   rk_bytes_has_prefix(omap_item_key(changed), registry_key_bytes(&walk->prefix))
+               ? changed
+               : NULL;
+}
+
+static struct rk_bytes position_of(const struct registry_walk *walk, const struct omap_item *item)
+{
+    const uint32_t skipped = registry_key_bytes(&walk->prefix).size;
+    const struct rk_bytes key = omap_item_key(item);
+
+    return (struct rk_bytes){.data = key.data + skipped, .size = key.size - skipped};
+}
+
 bool registry_walk_service_unchanged(const struct registry_walk *walk, struct rk_bytes position,
                                      raft_index since, struct rk_bytes *ret)
 {
-    const struct rk_bytes prefix = registry_key_bytes(&walk->prefix);
-    struct omap_cut end = {.key = prefix, .side = OMAP_AFTER_PREFIX};
-    struct registry_key key = walk->prefix;
-    struct omap_entry entry;
+    struct omap_cut end = {.key = registry_key_bytes(&walk->prefix), .side = OMAP_AFTER_PREFIX};
+    struct registry_key start = walk->prefix;
 
-    registry_key_add(&key, position);
-    const struct omap_cut start = {.key = registry_key_bytes(&key), .side = OMAP_AFTER};
-    const struct omap_item *changed = omap_next_change(walk->map, start, since);
+    registry_key_add(&start, position);
+    const struct omap_item *changed = change_after(walk, &start, since);
     if (changed != NULL) {
-        omap_item_read(changed, &entry);
-        if (rk_bytes_has_prefix(entry.key, prefix)) {
-            end = (struct omap_cut){.key = entry.key, .side = OMAP_BEFORE};
-        }
+        end = (struct omap_cut){.key = omap_item_key(changed), .side = OMAP_BEFORE};
     }
     const struct omap_item *last = omap_last_before(walk->map, end).item;
-    if (last == NULL) {
+    if (last == NULL || rk_bytes_compare(omap_item_key(last), registry_key_bytes(&start)) <= 0) {
         return false;
     }
-    omap_item_read(last, &entry);
-    if (rk_bytes_compare(entry.key, start.key) <= 0) {
-        return false;
-    }
-    *ret = (struct rk_bytes){.data = entry.key.data + prefix.size,
-                             .size = entry.key.size - prefix.size};
+    *ret = position_of(walk, last);
     return true;
 }
 
@@ -210,16 +220,13 @@ bool registry_service_next_change(const struct registry_root *root, struct rk_by
     struct registry_walk walk;
 
     order_begin(&walk, root, REGISTRY_ORDER_SERVICE, service);
-    const struct rk_bytes prefix = registry_key_bytes(&walk.prefix);
-    registry_key_add(&walk.prefix, *position);
-    const struct omap_cut start = {.key = registry_key_bytes(&walk.prefix), .side = OMAP_AFTER};
-    const struct omap_item *changed = omap_next_change(walk.map, start, since);
-    if (changed == NULL || !rk_bytes_has_prefix(omap_item_key(changed), prefix)) {
-        return false;
+    struct registry_key start = walk.prefix;
+    registry_key_add(&start, *position);
+    const struct omap_item *changed = change_after(&walk, &start, since);
+    if (changed != NULL) {
+        *position = position_of(&walk, changed);
     }
-    const struct rk_bytes key = omap_item_key(changed);
-    *position = (struct rk_bytes){.data = key.data + prefix.size, .size = key.size - prefix.size};
-    return true;
+    return changed != NULL;
 }
 
 void registry_walk_on_node(struct registry_walk *walk, const struct registry_root *root,
