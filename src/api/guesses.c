@@ -1,6 +1,7 @@
 #include "api/guesses.h"
 
 #include <string.h>
+#include <strings.h>
 
 #include "api/body.h"
 #include "api/record_json.h"
@@ -121,16 +122,6 @@ struct extent {
     bool is_narrower;                 /* the request seems to mean only an instance or a check */
 };
 
-static bool equal_ignoring_case(struct rk_bytes a, struct rk_bytes b)
-{
-    bool is_equal = a.size == b.size;
-
-    for (uint32_t i = 0; i < a.size && is_equal; i++) {
-        is_equal = rk_ascii_lower(a.data[i]) == rk_ascii_lower(b.data[i]);
-    }
-    return is_equal;
-}
-
 /* Clients send back the node that they have read, so its own ID, address and name mean nothing. In the field ID, any
  * other text counts even if nothing has it, or else a repeated request would remove the node. */
 static bool text_names_part(const struct extent *it, struct rk_bytes text, bool is_id)
@@ -141,8 +132,10 @@ static bool text_names_part(const struct extent *it, struct rk_bytes text, bool 
     if (text.size == 0 || api_waits_for_refresh(it->call) || it->node == NULL) {
         return false;
     }
+    const struct rk_bytes id = registry_text(&it->node->record, REGISTRY_NODE_ID);
     if (rk_bytes_equal(text, registry_text(&it->node->record, REGISTRY_NODE_ADDRESS)) ||
-        equal_ignoring_case(text, registry_text(&it->node->record, REGISTRY_NODE_ID))) {
+        (id.size == text.size &&
+         strncasecmp((const char *)id.data, (const char *)text.data, id.size) == 0)) {
         return false;
     }
     const bool exists = registry_get(registry, REGISTRY_SERVICE, it->name, text, &item) ||

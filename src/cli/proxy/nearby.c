@@ -29,6 +29,11 @@ static bool ip_read(const struct sockaddr *address, uint8_t ret[RK_IP_SIZE])
     return family == AF_INET || family == AF_INET6;
 }
 
+static bool ip_is_v4(const uint8_t ip[RK_IP_SIZE])
+{
+    return memcmp(ip, v4_prefix, V4_AT) == 0;
+}
+
 /* Finds the address from which the machine would reach `ip`. With `is_from_itself`, that must be `ip`. Connecting a UDP socket
  * sends nothing. */
 static bool source_find(const uint8_t ip[RK_IP_SIZE], bool is_from_itself, uint8_t ret[RK_IP_SIZE])
@@ -41,7 +46,7 @@ static bool source_find(const uint8_t ip[RK_IP_SIZE], bool is_from_itself, uint8
     socklen_t size = sizeof(name);
 
     memcpy(&name.v6.sin6_addr, ip, RK_IP_SIZE);
-    if (IN6_IS_ADDR_V4MAPPED(&name.v6.sin6_addr)) {
+    if (ip_is_v4(ip)) {
         name.v4 = (struct sockaddr_in){.sin_family = AF_INET};
         memcpy(&name.v4.sin_addr, ip + V4_AT, sizeof(name.v4.sin_addr));
     }
@@ -60,7 +65,7 @@ static bool source_find(const uint8_t ip[RK_IP_SIZE], bool is_from_itself, uint8
  * chooses the destination as the source only if the machine has it. */
 bool proxy_has_ip(const uint8_t ip[RK_IP_SIZE])
 {
-    const bool is_v4 = memcmp(ip, v4_prefix, V4_AT) == 0;
+    const bool is_v4 = ip_is_v4(ip);
     uint8_t source[RK_IP_SIZE];
 
     return source_find(ip, is_v4, source) && (is_v4 || memcmp(source, ip, RK_IP_SIZE) == 0);
