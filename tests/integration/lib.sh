@@ -481,6 +481,12 @@ fetch() {
     curl -s --noproxy '*' -m $((5 * DEADLINE_FACTOR)) "${@:3}" "$SCHEME://${CLIENT[$1]}$2"
 }
 
+# has_local_check TOKEN HOST: whether node 1 gives the host's proxy a check of the service that is named like the host.
+has_local_check() {
+    fetch 1 /v1/agent/checks -f -H "X-Consul-Token: $1" -H "X-Raftkv-Node: $2" -H 'X-Raftkv-Local-Checks: list' |
+        grep -a "service:$2" >/dev/null
+}
+
 # node_field I FILTER: applies the jq FILTER to node I's /v1/status/node.
 node_field() {
     fetch "$1" /v1/status/node | jq -r "$2" 2>/dev/null

@@ -41,8 +41,7 @@ level_14_names() {
 expect_local_checks() { # WHAT
     local name
     for name in $(level_14_names); do
-        fetch 1 /v1/agent/checks -f -H "X-Consul-Token: $RAFTKV_TOKEN" -H "X-Raftkv-Node: $name-local" -H 'X-Raftkv-Local-Checks: list' |
-            grep -a "service:$name-local" >/dev/null || fail "$1 of $release: $name-local has no local check"
+        has_local_check "$RAFTKV_TOKEN" "$name-local" || fail "$1 of $release: $name-local has no local check"
     done
 }
 

@@ -224,8 +224,7 @@ node_stop 1
 directory_open level-14
 # Each host's proxy is given its check to run. This comes first, because the proxies' own checks soon expire.
 for host in in-snapshot in-log; do
-    fetch 1 /v1/agent/checks -H "X-Consul-Token: $TOKEN" -H "X-Raftkv-Node: $host" -H 'X-Raftkv-Local-Checks: list' -f |
-        grep -a "service:$host" >/dev/null || fail "the host $host has no local check"
+    has_local_check "$TOKEN" "$host" || fail "the host $host has no local check"
 done
 node_stop 1
 
