@@ -110,15 +110,18 @@ static bool scope_is_empty(const struct undo_log *log)
     return is_empty;
 }
 
-static bool new_key_expect(struct kv_file *file, struct undo_log *log)
+/* Takes as many entries as batch_compare(), so that a warning estimates the same size. */
+static bool batch_expect(struct kv_file *file, struct undo_log *log)
 {
     struct kv_file_entry entry;
     bool has = false;
 
-    if (kv_file_next(file, &entry, &has) != RK_OK || !has) {
-        return false;
+    for (uint32_t i = 0; i < KV_BATCH_OPS_MAX && file->number < log->total; i++) {
+        if (kv_file_next(file, &entry, &has) != RK_OK || !has) {
+            return false;
+        }
+        undo_log_expect(log, entry.stored_key, file->number - 1, 0);
     }
-    undo_log_expect(log, entry.stored_key, file->number - 1, 0);
     return true;
 }
 
@@ -135,7 +138,7 @@ void import_undo_survey(struct kv_file *file, struct undo_log *log)
     while (file->number < log->total && !log->lacks_changes) {
         log->lacks_changes =
             !undo_log_fits(log) ||
-            !(is_all_new ? new_key_expect(file, log) : batch_compare(file, &batch, log));
+            !(is_all_new ? batch_expect(file, log) : batch_compare(file, &batch, log));
         progress_show(&progress, file->number);
     }
     progress_end(&progress);

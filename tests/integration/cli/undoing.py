@@ -298,7 +298,10 @@ def test_large_import_counts_its_changes_in_a_new_and_in_a_used_folder() -> None
         assert "other clients" not in done.stderr, done
         undo(done)
         assert live() == {"other": "old"} | same | folder("prod/cache", "new", 7)
-    run("history", "configure", "--no-exclude", "--yes")
+    run("history", "configure", "--no-exclude", "--max-size", "256KiB", "--yes")
+    warning = load(folder("next", "new", 2000)).stderr
+    run("history", "configure", "--max-size", "32MiB", "--yes")
+    assert "need about 331.0 KiB;" in warning, warning
 
 
 def on_empty_store(case: Callable[[], None]) -> Callable[[], None]:
