@@ -80,10 +80,11 @@ proxies_renew() {
     done
 }
 
+# The member writes the output of the machine's local check separately from the mark. A test would see that write as a difference.
 is_marked_dead() { # NAME
     proxies_renew
     as "$TOKEN" 200 GET 1 "health/checks/$1"
-    [[ $BODY == *_raftkv_dead:* ]]
+    jq -e 'any(.CheckID | startswith("_raftkv_dead:")) and all(.Output != "")' <<<"$BODY" >/dev/null
 }
 
 # Stores the kinds of data that the release has. No timer ends while a test has the directory open, except that a proxy's
