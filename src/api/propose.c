@@ -13,6 +13,7 @@
 #include "api/machine_rights.h"
 #include "base/assert.h"
 #include "base/clock.h"
+#include "base/feature_levels.h"
 #include "base/frame.h"
 #include "base/hash.h"
 #include "base/le.h"

@@ -4,6 +4,7 @@
 #include "apps/json.h"
 #include "apps/paths.h"
 #include "base/equal.h"
+#include "base/feature_levels.h"
 #include "statemachine/apps/freeze.h"
 #include "statemachine/apps/rollout.h"
 #include "statemachine/apps/sources_format.h"

@@ -6,6 +6,7 @@
 #include "apps/merger.h"
 #include "apps/sample.h"
 #include "base/equal.h"
+#include "base/feature_levels.h"
 #include "statemachine/apps/rollout.h"
 #include "statemachine/key_visitor.h"
 

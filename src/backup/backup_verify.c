@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "backup/backup_file.h"
+#include "base/feature_levels.h"
 #include "base/le.h"
 #include "omap/omap.h"
 #include "statemachine/feature.h"

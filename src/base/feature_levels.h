@@ -78,6 +78,7 @@ enum {
     /* A proxy can run the checks of its machine. */
     REGISTRY_LOCAL_LEVEL = 14,
 
+    RK_FEATURE_LEVEL_MIN = 14, /* the lowest level at which this version serves */
     RK_FEATURE_LEVEL_MAX = 14, /* the highest level that this version supports */
 };
 

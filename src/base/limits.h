@@ -5,8 +5,6 @@
 #ifndef RK_BASE_LIMITS_H
 #define RK_BASE_LIMITS_H
 
-#include "base/feature_levels.h"
-
 enum {
     RK_KEY_SIZE_MAX = 4096,         /* percent-encoding can triple this */
     RK_VALUE_SIZE_MAX = 512 * 1024, /* Consul clients write chunks of exactly this size */

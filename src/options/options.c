@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/assert.h"
+#include "base/feature_levels.h"
 #include "base/os/cgroup.h"
 #include "base/utf8.h"
 #include "options/advertise.h"

@@ -1,6 +1,7 @@
 #include "rollouts/planner.h"
 
 #include "base/assert.h"
+#include "base/feature_levels.h"
 #include "base/heap.h"
 #include "base/min.h"
 #include "registry/outage.h"

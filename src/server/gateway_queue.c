@@ -7,6 +7,7 @@
 
 #include "api/kv/kv_queue.h"
 #include "base/clock.h"
+#include "base/feature_levels.h"
 #include "base/heap.h"
 #include "base/min.h"
 #include "base/net/http_status.h"

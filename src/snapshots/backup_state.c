@@ -1,6 +1,7 @@
 #include "snapshots/backup_state.h"
 
 #include "base/clock.h"
+#include "base/feature_levels.h"
 #include "base/frame.h"
 #include "base/min.h"
 #include "statemachine/command.h"

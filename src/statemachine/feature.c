@@ -3,6 +3,7 @@
 #include "acl/identity.h"
 #include "acl/read_only.h"
 #include "base/equal.h"
+#include "base/feature_levels.h"
 #include "statemachine/apps/apps.h"
 #include "statemachine/command_kind.h"
 

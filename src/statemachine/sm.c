@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/feature_levels.h"
 #include "base/heap.h"
 #include "statemachine/apps/incarnation.h"
 #include "statemachine/command_kind.h"

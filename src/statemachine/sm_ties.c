@@ -1,5 +1,6 @@
 /* sm_ties.c -- ends sessions when a check that they depend on becomes critical or is removed, or when
  * their node is deregistered. sm_catalog.c handles the serfHealth checks of members. */
+#include "base/feature_levels.h"
 #include "registry/check.h"
 #include "statemachine/sm_internal.h"
 

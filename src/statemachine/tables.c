@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/feature_levels.h"
 #include "statemachine/feature.h"
 #include "statemachine/versions/rows.h"
 

@@ -12,6 +12,7 @@
 #include "api/propose.h"
 #include "api/router.h"
 #include "base/clock.h"
+#include "base/feature_levels.h"
 #include "base/heap.h"
 
 /* The response without its indexes. It is rendered in advance because only the receiving node knows the

@@ -14,6 +14,7 @@
 #include "base/array.h"
 #include "base/assert.h"
 #include "base/clock.h"
+#include "base/feature_levels.h"
 #include "base/heap.h"
 
 enum acl_table acl_table_of(const struct api_call *call)

@@ -17,6 +17,7 @@
 #include "api/warning.h"
 #include "base/assert.h"
 #include "base/equal.h"
+#include "base/feature_levels.h"
 #include "base/net/local_proxy.h"
 #include "base/utf8.h"
 #include "registry/check.h"

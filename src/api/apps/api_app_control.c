@@ -13,6 +13,7 @@
 #include "api/warning.h"
 #include "apps/rollback.h"
 #include "base/clock.h"
+#include "base/feature_levels.h"
 #include "base/heap.h"
 #include "base/limits.h"
 #include "statemachine/apps/freeze.h"

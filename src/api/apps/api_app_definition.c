@@ -16,6 +16,7 @@
 #include "apps/merge.h"
 #include "apps/spring/spring.h"
 #include "base/equal.h"
+#include "base/feature_levels.h"
 #include "base/heap.h"
 #include "schema/schema.h"
 #include "statemachine/access/app_identity.h"

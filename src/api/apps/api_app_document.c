@@ -16,6 +16,7 @@
 #include "api/warning.h"
 #include "apps/explain.h"
 #include "apps/render.h"
+#include "base/feature_levels.h"
 #include "base/heap.h"
 #include "statemachine/apps/rollout.h"
 #include "statemachine/apps/runs.h"

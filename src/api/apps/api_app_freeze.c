@@ -7,6 +7,7 @@
 #include "api/timestamp.h"
 #include "api/warning.h"
 #include "base/equal.h"
+#include "base/feature_levels.h"
 #include "base/time_units.h"
 #include "statemachine/apps/freeze.h"
 

@@ -9,6 +9,7 @@
 #include "api/catalog/registration.h"
 #include "api/propose.h"
 #include "api/router.h"
+#include "base/feature_levels.h"
 #include "base/heap.h"
 #include "base/le.h"
 #include "base/min.h"

@@ -9,6 +9,7 @@
 #include "apps/hotfix.h"
 #include "base/clock.h"
 #include "base/equal.h"
+#include "base/feature_levels.h"
 #include "settings/patch.h"
 
 static struct rk_bytes key_of(const struct api_call *call)

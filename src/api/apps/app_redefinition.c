@@ -3,6 +3,7 @@
 #include "api/answer.h"
 #include "api/apps/app_chain.h"
 #include "base/equal.h"
+#include "base/feature_levels.h"
 
 /* A hidden app counts as missing, or the response would confirm a guess of its definition. */
 static bool stored_find(const struct api_call *call, struct rk_bytes name, struct sm_app *ret)

@@ -6,6 +6,7 @@
 #include "api/timestamp.h"
 #include "base/clock.h"
 #include "base/equal.h"
+#include "base/feature_levels.h"
 #include "base/text/parse.h"
 #include "statemachine/apps/incarnation.h"
 #include "statemachine/apps/runs.h"

@@ -6,6 +6,7 @@
 #include "api/record_json.h"
 #include "base/crc32c.h"
 #include "base/equal.h"
+#include "base/feature_levels.h"
 #include "base/le.h"
 #include "base/utf8.h"
 #include "registry/check.h"

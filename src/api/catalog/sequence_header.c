@@ -1,6 +1,7 @@
 #include "api/catalog/sequence_header.h"
 
 #include "api/answer.h"
+#include "base/feature_levels.h"
 #include "base/le.h"
 #include "base/text/parse.h"
 #include "statemachine/apps/apps.h"

@@ -8,6 +8,7 @@
 #include "api/propose.h"
 #include "api/router.h"
 #include "api/schema/validator.h"
+#include "base/feature_levels.h"
 #include "base/heap.h"
 #include "base/min.h"
 #include "base/text/parse.h"

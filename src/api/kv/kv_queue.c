@@ -5,6 +5,7 @@
 #include "api/request.h"
 #include "api/schema/validator.h"
 #include "api/warning.h"
+#include "base/feature_levels.h"
 #include "base/frame.h"
 #include "base/heap.h"
 #include "base/net/local_proxy.h"

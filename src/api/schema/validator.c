@@ -14,6 +14,7 @@
 #include "api/schema/line_breaks.h"
 #include "api/warning.h"
 #include "apps/write_check.h"
+#include "base/feature_levels.h"
 
 void validator_init(struct validator *validator, const struct sm_root *root)
 {

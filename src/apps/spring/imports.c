@@ -4,6 +4,7 @@
 #include "apps/spring/property.h"
 #include "base/assert.h"
 #include "base/equal.h"
+#include "base/feature_levels.h"
 #include "base/text/slice.h"
 #include "schema/text.h"
 

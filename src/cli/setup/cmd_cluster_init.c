@@ -2,6 +2,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "base/feature_levels.h"
 #include "base/limits.h"
 #include "base/min.h"
 #include "cli/loopback_hosts.h"

@@ -4,6 +4,7 @@
 
 #include "backup/backup_token.h"
 #include "base/clock.h"
+#include "base/feature_levels.h"
 #include "base/text/parse.h"
 #include "cli/setup/member_files.h"
 #include "cli/setup/node_process.h"

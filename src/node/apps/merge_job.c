@@ -2,6 +2,7 @@
 
 #include "apps/result.h"
 #include "base/clock.h"
+#include "base/feature_levels.h"
 #include "base/limits.h"
 #include "base/min.h"
 #include "statemachine/apps/chain.h"

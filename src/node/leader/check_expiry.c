@@ -1,5 +1,6 @@
 #include "node/leader/check_expiry.h"
 
+#include "base/feature_levels.h"
 #include "base/log.h"
 #include "base/min.h"
 #include "node/leader/host_liveness.h"

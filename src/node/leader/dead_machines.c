@@ -1,6 +1,7 @@
 #include "node/leader/dead_machines.h"
 
 #include "base/equal.h"
+#include "base/feature_levels.h"
 #include "base/log.h"
 #include "base/min.h"
 #include "base/net/local_proxy.h"

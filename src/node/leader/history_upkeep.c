@@ -1,5 +1,6 @@
 #include "node/leader/history_upkeep.h"
 
+#include "base/feature_levels.h"
 #include "base/min.h"
 #include "node/common/fatal.h"
 #include "node/propose/clock_guard.h"

@@ -1,5 +1,6 @@
 #include "node/leader/token_purge.h"
 
+#include "base/feature_levels.h"
 #include "node/peer/member_clocks.h"
 
 enum { SLICE_TOKENS = 512, SLICE_PAUSE_MS = 50, SCAN_PAUSE_MS = 1000 };

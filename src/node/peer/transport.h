@@ -5,6 +5,7 @@
 #ifndef RK_NODE_PEER_TRANSPORT_H
 #define RK_NODE_PEER_TRANSPORT_H
 
+#include "base/feature_levels.h"
 #include "http/server.h"
 #include "network/link.h"
 #include "network/wire.h"

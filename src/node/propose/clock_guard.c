@@ -1,6 +1,7 @@
 #include "node/propose/clock_guard.h"
 
 #include "base/clock.h"
+#include "base/feature_levels.h"
 #include "node/common/command_frame.h"
 #include "statemachine/sm.h"
 #include "statemachine/versions/timeline.h"

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/feature_levels.h"
 #include "base/frame.h"
 #include "node/common/command_frame.h"
 #include "node/peer/member_health.h"

@@ -1,6 +1,7 @@
 #include "statemachine/access/app_identity.h"
 
 #include "base/equal.h"
+#include "base/feature_levels.h"
 #include "registry/check.h"
 
 static bool has_default_service(const struct sm_app_definition *app)

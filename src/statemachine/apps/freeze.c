@@ -1,5 +1,6 @@
 #include "statemachine/apps/freeze.h"
 
+#include "base/feature_levels.h"
 #include "statemachine/apps/edit.h"
 
 bool sm_freeze_prefix_is_valid(struct rk_bytes prefix)

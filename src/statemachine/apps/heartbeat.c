@@ -1,6 +1,7 @@
 #include "statemachine/apps/heartbeat.h"
 
 #include "base/equal.h"
+#include "base/feature_levels.h"
 #include "registry/check.h"
 #include "statemachine/apps/rows.h"
 #include "statemachine/apps/sequence.h"

@@ -1,5 +1,6 @@
 /* instance.c -- reads the health, the assignment and the target version of an instance. */
 #include "base/equal.h"
+#include "base/feature_levels.h"
 #include "registry/check.h"
 #include "registry/report.h"
 #include "statemachine/apps/rows.h"

@@ -1,6 +1,7 @@
 #include "statemachine/apps/invariants.h"
 
 #include "base/equal.h"
+#include "base/feature_levels.h"
 #include "statemachine/apps/rows.h"
 
 static bool has_version(const struct sm_root *root, const struct sm_app *app, uint64_t number)

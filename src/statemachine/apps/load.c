@@ -1,4 +1,5 @@
 /* load.c -- validates and loads the rows of a snapshot or a backup, which arrive in key order. */
+#include "base/feature_levels.h"
 #include "statemachine/apps/incarnation.h"
 #include "statemachine/apps/rows.h"
 #include "statemachine/apps/runs.h"

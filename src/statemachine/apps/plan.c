@@ -5,6 +5,7 @@
  */
 #include "statemachine/apps/plan.h"
 
+#include "base/feature_levels.h"
 #include "base/min.h"
 #include "statemachine/apps/record.h"
 

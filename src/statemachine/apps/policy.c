@@ -10,6 +10,7 @@
 
 #include "base/assert.h"
 #include "base/equal.h"
+#include "base/feature_levels.h"
 #include "registry/check.h"
 #include "statemachine/apps/record.h"
 

@@ -20,6 +20,7 @@
 
 #include "base/assert.h"
 #include "base/equal.h"
+#include "base/feature_levels.h"
 
 enum { LAYER_IS_OPTIONAL = 1, LAYER_IS_GUARDED = 2, LAYER_IS_MIXED = 4, LAYER_FORMAT_UNIT = 8 };
 enum {

@@ -1,5 +1,6 @@
 #include "statemachine/apps/revert.h"
 
+#include "base/feature_levels.h"
 #include "base/min.h"
 #include "statemachine/apps/rows.h"
 #include "statemachine/apps/store.h"

@@ -1,5 +1,6 @@
 #include "statemachine/apps/sequence.h"
 
+#include "base/feature_levels.h"
 #include "statemachine/apps/rows.h"
 #include "statemachine/apps/store.h"
 #include "statemachine/command_kind.h"

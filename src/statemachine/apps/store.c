@@ -3,6 +3,7 @@
 
 #include "base/assert.h"
 #include "base/equal.h"
+#include "base/feature_levels.h"
 #include "base/min.h"
 #include "statemachine/apps/chain.h"
 #include "statemachine/apps/rows.h"

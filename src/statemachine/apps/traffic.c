@@ -5,6 +5,7 @@
  */
 #include "statemachine/apps/traffic.h"
 
+#include "base/feature_levels.h"
 #include "statemachine/apps/apps.h"
 
 enum { HAS_EVIDENCE = 128 };

@@ -3,6 +3,7 @@
  *    4 u64 wall_ms              20 the author: see sm_author_encode()
  *   12 u64 validated_index         the other command
  */
+#include "base/feature_levels.h"
 #include "statemachine/command_kind.h"
 #include "statemachine/sm_internal.h"
 

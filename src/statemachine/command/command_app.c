@@ -14,6 +14,7 @@
  *      with bit 2 of the options: content
  */
 #include "base/equal.h"
+#include "base/feature_levels.h"
 #include "statemachine/access/app_identity.h"
 #include "statemachine/access/authorize.h"
 #include "statemachine/access/subjects.h"

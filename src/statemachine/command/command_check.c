@@ -3,6 +3,7 @@
  *     4 u8 status, u8[3] 0
  *     8 node, ID, output: each u32 size and its bytes
  *       an optional sequence number (apps/sequence.h) */
+#include "base/feature_levels.h"
 #include "statemachine/access/authorize.h"
 #include "statemachine/access/subjects.h"
 #include "statemachine/apps/sequence.h"

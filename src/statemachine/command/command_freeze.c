@@ -4,6 +4,7 @@
  *    4 u64 duration_ms, or with is_lifted u64 index
  *   12 with bit 0 the u64 index of that freeze, and then the prefix
  */
+#include "base/feature_levels.h"
 #include "statemachine/access/authorize.h"
 #include "statemachine/access/subjects.h"
 #include "statemachine/apps/rows.h"

@@ -8,6 +8,7 @@
  *       with details: u8 has_declined, u64 declined, u8 has_active, u64 active, u8 source, u32 size and the source's text */
 #include "base/array.h"
 #include "base/equal.h"
+#include "base/feature_levels.h"
 #include "statemachine/access/app_identity.h"
 #include "statemachine/access/authorize.h"
 #include "statemachine/access/subjects.h"

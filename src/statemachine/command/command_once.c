@@ -6,6 +6,7 @@
  */
 #include <string.h>
 
+#include "base/feature_levels.h"
 #include "base/min.h"
 #include "base/share.h"
 #include "statemachine/command_kind.h"

@@ -8,6 +8,7 @@
  *    44 key */
 #include <string.h>
 
+#include "base/feature_levels.h"
 #include "statemachine/access/authorize.h"
 #include "statemachine/access/subjects.h"
 #include "statemachine/command_kind.h"

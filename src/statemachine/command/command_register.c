@@ -12,6 +12,7 @@
  * notes. catalog-register and catalog-deregister have the layouts of register and deregister.
  * Each name or record (src/registry/record.h) is a u32 size followed by the bytes. */
 #include "base/array.h"
+#include "base/feature_levels.h"
 #include "registry/check.h"
 #include "registry/kept.h"
 #include "registry/ports.h"

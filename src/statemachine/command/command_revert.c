@@ -12,6 +12,7 @@
  *
  * The result's body: u32 changes_count, u32 skipped_count, continue_after, skipped_keys.
  */
+#include "base/feature_levels.h"
 #include "base/heap.h"
 #include "statemachine/access/authorize.h"
 #include "statemachine/access/subjects.h"

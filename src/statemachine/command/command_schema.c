@@ -3,6 +3,7 @@
  *    2 u16 options; bit 0: has_cas; bits 1 to 3: format
  *    4 u32 prefix_size      8 u64 cas      16 prefix, then the schema; empty for a deletion
  */
+#include "base/feature_levels.h"
 #include "statemachine/access/authorize.h"
 #include "statemachine/access/subjects.h"
 #include "statemachine/command_kind.h"

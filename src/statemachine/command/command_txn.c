@@ -3,6 +3,7 @@
  *    4 u32 count
  *    8 the operations: kv_op.c
  */
+#include "base/feature_levels.h"
 #include "base/heap.h"
 #include "registry/ports.h"
 #include "statemachine/access/authorize.h"

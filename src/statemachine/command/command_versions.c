@@ -9,6 +9,7 @@
  *
  * `switches` has the bits of SM_VERSIONS_FIELD_ENABLED, SM_VERSIONS_FIELD_LOCKS and SM_VERSIONS_FIELD_TTL.
  */
+#include "base/feature_levels.h"
 #include "statemachine/access/authorize.h"
 #include "statemachine/access/subjects.h"
 #include "statemachine/command_kind.h"

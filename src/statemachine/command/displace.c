@@ -1,5 +1,6 @@
 #include "statemachine/command/displace.h"
 
+#include "base/feature_levels.h"
 #include "base/net/origin.h"
 #include "registry/check.h"
 #include "registry/endpoint.h"

@@ -24,6 +24,7 @@
  * SM_IMAGE_RECORD_SIZE_TARGET bytes or more, or with the last one of its table.
  */
 #include "base/codec.h"
+#include "base/feature_levels.h"
 #include "statemachine/feature.h"
 #include "statemachine/image/image_tables.h"
 

@@ -1,5 +1,6 @@
 /* image_read.c -- reads an image record by record, to build a state machine or only to verify it. */
 #include "base/assert.h"
+#include "base/feature_levels.h"
 #include "base/heap.h"
 #include "base/le.h"
 #include "statemachine/image/image_tables.h"

@@ -1,5 +1,6 @@
 #include "statemachine/image/image_tables.h"
 
+#include "base/feature_levels.h"
 #include "base/le.h"
 #include "statemachine/catalog.h"
 #include "statemachine/feature.h"

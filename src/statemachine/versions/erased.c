@@ -1,5 +1,6 @@
 #include "statemachine/versions/erased.h"
 
+#include "base/feature_levels.h"
 #include "statemachine/versions/rows.h"
 
 /* These affect the replicated state and must not change. */

@@ -1,5 +1,6 @@
 #include "statemachine/versions/evict.h"
 
+#include "base/feature_levels.h"
 #include "statemachine/versions/timeline.h"
 #include "statemachine/versions/victim.h"
 

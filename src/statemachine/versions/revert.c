@@ -1,5 +1,6 @@
 #include "statemachine/versions/revert.h"
 
+#include "base/feature_levels.h"
 #include "statemachine/versions/erased.h"
 #include "statemachine/versions/rows.h"
 

@@ -1,6 +1,7 @@
 #include "statemachine/versions/store.h"
 
 #include "base/assert.h"
+#include "base/feature_levels.h"
 #include "statemachine/sm_internal.h"
 #include "statemachine/versions/evict.h"
 #include "statemachine/versions/gaps.h"

@@ -1,5 +1,6 @@
 #include "statemachine/versions/victim.h"
 
+#include "base/feature_levels.h"
 #include "statemachine/versions/rows.h"
 
 enum {

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/feature_levels.h"
 #include "base/heap.h"
 #include "sim/node/world.h"
 #include "statemachine/feature.h"

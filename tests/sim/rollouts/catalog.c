@@ -2,6 +2,7 @@
  *
  * The node, the service and the check all have the name of the instance as their ID. */
 #include "base/assert.h"
+#include "base/feature_levels.h"
 #include "registry/check.h"
 #include "registry/report.h"
 #include "sim/rollouts/world.h"

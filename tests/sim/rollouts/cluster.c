@@ -2,6 +2,7 @@
 #include "apps/hotfix.h"
 #include "apps/result.h"
 #include "base/assert.h"
+#include "base/feature_levels.h"
 #include "rollouts/planner.h"
 #include "sim/rollouts/world.h"
 #include "statemachine/apps/freeze.h"

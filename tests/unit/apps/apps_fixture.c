@@ -1,4 +1,5 @@
 #include "unit/apps/apps_fixture.h"
+#include "base/feature_levels.h"
 
 #include "base/equal.h"
 #include "support/sm_commands.h"

@@ -4,6 +4,7 @@
 
 #include "apps/hotfix.h"
 #include "apps/json.h"
+#include "base/feature_levels.h"
 #include "statemachine/apps/freeze.h"
 #include "unit/apps/held_fixture.h"
 

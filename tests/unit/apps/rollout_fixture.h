@@ -5,6 +5,7 @@
 #define RK_TESTS_UNIT_APPS_ROLLOUT_FIXTURE_H
 
 #include "apps/result.h"
+#include "base/feature_levels.h"
 #include "registry/check.h"
 #include "registry/report.h"
 #include "rollouts/planner.h"

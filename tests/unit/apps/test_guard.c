@@ -1,5 +1,6 @@
 /* Writes that would break an app, sent through the API. */
 #include "apps/write_check.h"
+#include "base/feature_levels.h"
 
 #include "base/text/parse.h"
 #include "support/run.h"

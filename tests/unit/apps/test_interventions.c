@@ -1,4 +1,5 @@
 /* Freezes and hotfixes. */
+#include "base/feature_levels.h"
 #include "unit/apps/interventions_fixture.h"
 
 /* -- freezes -- */

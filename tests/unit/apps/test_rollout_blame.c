@@ -1,4 +1,5 @@
 /* The choice of a canary that can be blamed, after a retry and beside other apps. */
+#include "base/feature_levels.h"
 #include "unit/apps/rollout_fixture.h"
 
 enum { COUNT = 5 };

@@ -1,4 +1,5 @@
 /* A canary that has returned to the stable version by itself, and whose probe a new leader runs before its heartbeat arrives. */
+#include "base/feature_levels.h"
 #include "statemachine/apps/revert.h"
 #include "unit/apps/rollout_fixture.h"
 

@@ -1,4 +1,5 @@
 /* Sequences in which slots and verdicts must survive deregistrations, write-offs and restores. */
+#include "base/feature_levels.h"
 #include "unit/apps/rollout_fixture.h"
 
 /* Leaves all instances on version 2, and has told the first one to return to version 1, with which it hangs. */

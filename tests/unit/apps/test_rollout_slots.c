@@ -1,4 +1,5 @@
 /* Slots and canaries across changes, rollbacks, restores and deregistrations. */
+#include "base/feature_levels.h"
 #include "rollout_fixture.h"
 
 /* The instance registers, and starts with the version that it is served. */

@@ -1,4 +1,5 @@
 /* What the leader says about a rollout: the cause of its wait, and its timeline. */
+#include "base/feature_levels.h"
 #include "unit/apps/rollout_fixture.h"
 
 static const struct timeline *timeline_now(void)

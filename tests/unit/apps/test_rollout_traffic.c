@@ -1,4 +1,5 @@
 /* Rollouts of instances that stay healthy, and send request counts. Durations are in intervals of five seconds. */
+#include "base/feature_levels.h"
 #include "unit/apps/traffic_fixture.h"
 
 START_TEST(bad_traffic_fails_a_step_without_a_bake_time)

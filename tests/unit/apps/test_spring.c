@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/feature_levels.h"
 #include "statemachine/apps/key_search.h"
 #include "unit/apps/apps_fixture.h"
 

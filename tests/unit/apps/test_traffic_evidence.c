@@ -1,4 +1,5 @@
 /* What a step accepts as evidence of success. */
+#include "base/feature_levels.h"
 #include "unit/apps/traffic_fixture.h"
 
 static const struct load refusing = {.requests = 100, .declined = 100, .latency_ms = 10};

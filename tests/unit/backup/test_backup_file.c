@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "backup/backup_file.h"
+#include "base/feature_levels.h"
 #include "omap/omap.h"
 #include "statemachine/feature.h"
 #include "support/backup_bytes.h"

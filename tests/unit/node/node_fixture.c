@@ -1,4 +1,5 @@
 #include "unit/node/node_fixture.h"
+#include "base/feature_levels.h"
 
 #include <stdio.h>
 #include <stdlib.h>

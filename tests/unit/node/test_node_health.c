@@ -1,5 +1,6 @@
 /* Who is well: written down by the leader, from the membership and from whom it hears, and only when
  * it changes. */
+#include "base/feature_levels.h"
 #include "unit/node/node_fixture.h"
 
 #include <string.h>

@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/feature_levels.h"
 #include "base/os/cgroup.h"
 #include "options/options.h"
 #include "options/table.h"

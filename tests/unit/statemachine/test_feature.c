@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/feature_levels.h"
 #include "base/heap.h"
 #include "statemachine/feature.h"
 #include "statemachine/image/image.h"

@@ -1,4 +1,5 @@
 /* How clients share the idempotency keys. */
+#include "base/feature_levels.h"
 #include "statemachine/once.h"
 
 #include "statemachine/image/image.h"

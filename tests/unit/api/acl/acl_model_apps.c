@@ -4,6 +4,7 @@
  * App N has the service N, with the instance "iN" on each node. A set of layers is a bit mask. */
 #include <string.h>
 
+#include "base/feature_levels.h"
 #include "statemachine/apps/apps.h"
 #include "unit/api/acl/acl_model.h"
 #include "unit/api/apps/app_leader.h"

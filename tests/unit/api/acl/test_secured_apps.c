@@ -1,6 +1,7 @@
 /* App identities, and the permissions that defining an app needs. */
 #include <string.h>
 
+#include "base/feature_levels.h"
 #include "base/frame.h"
 #include "base/prng.h"
 #include "statemachine/apps/apps.h"

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/feature_levels.h"
 #include "registry/check.h"
 #include "registry/report.h"
 #include "statemachine/command/displace.h"

@@ -1,4 +1,5 @@
 #include "unit/api/apps/app_leader.h"
+#include "base/feature_levels.h"
 
 #include "apps/result.h"
 #include "base/assert.h"

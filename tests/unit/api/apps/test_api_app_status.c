@@ -1,6 +1,7 @@
 /* The listings of apps, the reports of instances, and the control of rollouts. */
 #include <stdio.h>
 
+#include "base/feature_levels.h"
 #include "statemachine/apps/apps.h"
 #include "support/sm_commands.h"
 #include "unit/api/apps/app_leader.h"

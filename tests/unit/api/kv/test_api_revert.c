@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/feature_levels.h"
 #include "statemachine/versions/revert.h"
 #include "support/run.h"
 #include "support/sm_commands.h"

@@ -1,6 +1,7 @@
 /* The leader's merges of apps, and the reads that wait for them. */
 #include <poll.h>
 
+#include "base/feature_levels.h"
 #include "statemachine/image/image.h"
 #include "statemachine/image/restore.h"
 #include "statemachine/size.h"

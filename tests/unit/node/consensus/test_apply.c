@@ -1,4 +1,5 @@
 /* Tests of applying committed entries and publishing the state, on a leader. */
+#include "base/feature_levels.h"
 #include "node/consensus/apply.h"
 
 #include "node/common/command_frame.h"

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/feature_levels.h"
 #include "statemachine/versions/versions.h"
 #include "storage/files.h"
 #include "unit/node/propose/leader_fixture.h"

@@ -1,4 +1,5 @@
 /* One wrong wall clock, on the leader or on another member, deletes neither tokens nor versions of keys. */
+#include "base/feature_levels.h"
 #include "base/le.h"
 #include "statemachine/versions/versions.h"
 #include "support/quick.h"

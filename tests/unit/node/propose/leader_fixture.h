@@ -2,6 +2,7 @@
 #ifndef RK_TESTS_UNIT_NODE_PROPOSE_LEADER_FIXTURE_H
 #define RK_TESTS_UNIT_NODE_PROPOSE_LEADER_FIXTURE_H
 
+#include "base/feature_levels.h"
 #include "node/common/command_frame.h"
 #include "support/run.h"
 #include "unit/node/node_fixture.h"

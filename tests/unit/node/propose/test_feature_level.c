@@ -1,4 +1,5 @@
 /* Admission of commands in a cluster of mixed versions. */
+#include "base/feature_levels.h"
 #include "unit/node/propose/leader_fixture.h"
 
 #include <string.h>

@@ -1,4 +1,5 @@
 /* Write forwarding, on the follower and on the leader. */
+#include "base/feature_levels.h"
 #include "unit/node/request/write_fixture.h"
 
 #include "node/propose/forward_response.h"

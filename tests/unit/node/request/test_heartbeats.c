@@ -1,4 +1,5 @@
 /* Modelled processes send heartbeats through an unreliable network to the real leader logic, state machine and planner. */
+#include "base/feature_levels.h"
 #include "base/log.h"
 #include "base/prng.h"
 #include "node/common/command_frame.h"

@@ -1,4 +1,5 @@
 /* The queue of local clients' writes: limits, batching, retries and timeouts. */
+#include "base/feature_levels.h"
 #include "unit/node/request/write_fixture.h"
 
 #include "support/run.h"

@@ -5,6 +5,7 @@
 #include <check.h>
 #include <string.h>
 
+#include "base/feature_levels.h"
 #include "node/common/command_frame.h"
 #include "statemachine/feature.h"
 #include "unit/node/node_fixture.h"

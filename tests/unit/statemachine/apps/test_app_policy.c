@@ -1,5 +1,6 @@
 /* The table of policy fields, and the encoding of tagged fields. */
 #include "base/equal.h"
+#include "base/feature_levels.h"
 #include "statemachine/apps/apps.h"
 #include "statemachine/feature.h"
 #include "support/run.h"

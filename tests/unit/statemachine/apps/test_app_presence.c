@@ -1,5 +1,6 @@
 /* A reporting instance: the order of its reports and TTL updates, and its protection from displacement. */
 #include "apps_fixture.h"
+#include "base/feature_levels.h"
 #include "registry/check.h"
 #include "statemachine/feature.h"
 #include "support/run.h"

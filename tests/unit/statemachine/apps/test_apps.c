@@ -1,5 +1,6 @@
 /* Apps in the state machine: staleness, versions, reports, `kv forget`, blocking queries and restores. */
 #include "apps_fixture.h"
+#include "base/feature_levels.h"
 #include "statemachine/growth.h"
 #include "statemachine/size.h"
 #include "statemachine/watch/watch.h"

@@ -1,4 +1,5 @@
 /* Every type of command has a complete description. */
+#include "base/feature_levels.h"
 #include "statemachine/command_kind.h"
 
 #include "statemachine/apps/apps.h"

@@ -2,6 +2,7 @@
 #include <stdio.h>
 
 #include "base/equal.h"
+#include "base/feature_levels.h"
 #include "base/heap.h"
 #include "statemachine/feature.h"
 #include "statemachine/growth.h"
