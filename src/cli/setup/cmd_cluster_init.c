@@ -2,9 +2,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "base/feature_levels.h"
 #include "base/limits.h"
-#include "base/min.h"
 #include "cli/loopback_hosts.h"
 #include "cli/setup/backups.h"
 #include "cli/setup/first_data.h"
@@ -243,7 +241,7 @@ static bool files_prepare(struct init *init, const struct args *args)
            (is_new ? member_create(init) : member_prepare(init));
 }
 
-/* A new leader raises the feature level and creates the management token just after it is elected. */
+/* A new leader creates the management token just after it is elected. */
 static bool node_wait(struct init *init, bool is_bootstrapping)
 {
     struct site *site = &init->site;
@@ -261,13 +259,8 @@ static bool node_wait(struct init *init, bool is_bootstrapping)
             reply_take_text(status, "not_ready_reason", reason, sizeof(reason));
         }
         if (is_ready && is_bootstrapping) {
-            /* Existing data keeps its level until a command needs a higher one. A node of 0.8.0 starts below its highest. */
-            const bool has_level =
-                init->keeps_data ||
-                reply_take_number(status, "feature_level") >=
-                    rk_min_u64(reply_take_number(status, "feature_level_max"), HISTORY_LEVEL_MAX);
             struct call call = call_begin(site->cli, "GET", "/v1/acl/token/self", NULL);
-            is_ready = has_level && requests_send(&call, NULL);
+            is_ready = requests_send(&call, NULL);
             call_done(&call);
             (void)snprintf(reason, sizeof(reason), "it does not accept the management token yet");
         }

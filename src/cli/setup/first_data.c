@@ -4,8 +4,6 @@
 
 #include "backup/backup_token.h"
 #include "base/clock.h"
-#include "base/feature_levels.h"
-#include "base/text/parse.h"
 #include "cli/setup/member_files.h"
 #include "cli/setup/node_process.h"
 #include "snapshots/recover.h"
@@ -69,19 +67,6 @@ static bool settings_write(struct site *site, struct first_data *backup, const c
                      });
 }
 
-/* The data keeps its level, as after an upgrade, so that the release that wrote the backup can still run it. Only an old backup
- * is raised, to the level at which a new cluster's key history works best. */
-static uint32_t feature_level_read(const struct site *site)
-{
-    char text[32];
-    uint64_t level = 0;
-
-    return site_setting(site, "raftkv.conf", "feature-level-max", text, sizeof(text)) &&
-                   rk_parse_u64(text, &level) == RK_OK && level < HISTORY_LEVEL_MAX
-               ? (uint32_t)level
-               : HISTORY_LEVEL_MAX;
-}
-
 static bool directory_build(const struct site *site, const struct rebuild *rebuild,
                             struct recovered *ret)
 {
@@ -131,7 +116,6 @@ bool first_data_restore(struct site *site, struct first_data *backup, const char
         return false;
     }
     rebuild.backup = backup->source;
-    rebuild.backup.feature_level = feature_level_read(site);
     if (!directory_build(site, &rebuild, &recovered)) {
         return false;
     }
