@@ -110,28 +110,6 @@ static void append_rules(struct rk_buf *text, const struct acl_identity *identit
     }
 }
 
-bool acl_identities_have_fixed_rules(struct rk_bytes list)
-{
-    struct acl_identity identity;
-    bool has = false;
-
-    while (!has && acl_identity_next(&list, &identity)) {
-        has = acl_identity_has_fixed_rules(identity.kind);
-    }
-    return has;
-}
-
-bool acl_identities_have_app(struct rk_bytes list)
-{
-    struct acl_identity identity;
-    bool has = false;
-
-    while (!has && acl_identity_next(&list, &identity)) {
-        has = identity.kind == ACL_APP_TEMPLATE;
-    }
-    return has;
-}
-
 enum { RULES_PER_IDENTITY_MAX = 4 };
 
 struct sorted_rules {

@@ -53,9 +53,6 @@ bool acl_identity_name_is_valid(struct rk_bytes name);
 RK_MUST_USE bool acl_identity_add(struct rk_buf *list, const struct acl_identity *identity);
 /* Takes the first identity off *list. Returns false at the end. */
 bool acl_identity_next(struct rk_bytes *list, struct acl_identity *ret);
-/* Whether any identity of the list has fixed rules. */
-bool acl_identities_have_fixed_rules(struct rk_bytes list);
-bool acl_identities_have_app(struct rk_bytes list);
 /* Appends the compiled rules that a list from acl_identity_add() grants in the datacenter. */
 void acl_identities_compile(struct rk_bytes list, struct rk_bytes datacenter,
                             struct rk_buf *compiled);

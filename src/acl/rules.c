@@ -226,16 +226,6 @@ bool acl_rules_find_asterisk(struct rk_bytes rules, struct acl_rule *ret)
     return false;
 }
 
-bool acl_rules_cover_apps(struct rk_bytes rules)
-{
-    for (uint32_t i = 0; i < acl_rules_count(rules); i++) {
-        if (rule_at(rules, i).resource == ACL_APP) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static void offsets_write(const struct acl_rule *sorted, uint32_t count, struct rk_buf *compiled)
 {
     uint32_t offset = 2 * (count + 1);

@@ -80,8 +80,6 @@ bool acl_rules_match(struct rk_bytes rules, struct acl_rule wanted, struct acl_r
 bool acl_rules_match_any_case(struct rk_bytes rules, struct acl_rule wanted, struct acl_rule *ret);
 /* Finds the first rule with a '*' in its name. That byte matches only itself, which the author seldom intends. */
 bool acl_rules_find_asterisk(struct rk_bytes rules, struct acl_rule *ret);
-/* Whether there is an `app` or `app_prefix` rule. */
-bool acl_rules_cover_apps(struct rk_bytes rules);
 /* Appends the compiled form of rules, which must be sorted and distinct. */
 void acl_rules_write(const struct acl_rule *sorted, uint32_t count, struct rk_buf *compiled);
 

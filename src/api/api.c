@@ -43,7 +43,7 @@ static void call_init(struct api_call *call, const struct api_options *options,
     call->is_derived = false;
     call->written_hash = 0;
     call->action = API_RESPOND;
-    call->queueing = API_QUEUE_NONE;
+    call->is_queued = false;
     call->consistency = API_DEFAULT;
     call->cached_age_max_ms = 0;
     call->is_cache_hit = false;
@@ -461,7 +461,7 @@ static bool common_fault(const struct sm_result *result, struct http_response *r
 
 enum { WRITE_TEXT_SIZE = 256 };
 
-/* The leader puts the details in the result: the member that is too old, or the limit. */
+/* The leader puts the details in the result, such as the limit. */
 static const char *write_text(enum rk_status status, const struct sm_result *result,
                               char text[WRITE_TEXT_SIZE])
 {

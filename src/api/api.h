@@ -39,14 +39,6 @@ enum api_consistency {
     API_STALE,      /* this node's local state */
 };
 
-/* How an acquire with ?queue goes on: see api/kv/kv_queue.h. */
-enum api_queueing {
-    API_QUEUE_NONE,      /* any other request */
-    API_QUEUE_JOIN,      /* join the queue, and propose the frame only to write a body */
-    API_QUEUE_TRY_FIRST, /* propose the frame, so that a free lock does not raise the feature level */
-    API_QUEUE_UNAVAILABLE, /* only propose the frame */
-};
-
 struct client_loads; /* api/cluster/client_load.h */
 struct rk_json;
 
@@ -112,7 +104,7 @@ struct api_call {
     bool awaits_merge;      /* and that read needs the latest change of its app */
     bool is_newcomer;       /* a heartbeat of an unregistered instance that runs nothing */
     enum api_action action;
-    enum api_queueing queueing;
+    bool is_queued; /* an acquire with ?queue: see kv/kv_queue.h */
     enum api_consistency consistency;
     uint64_t cached_age_max_ms; /* ?cached: staleness limit; 0 forbids stale reads */
     bool is_cache_hit;
@@ -225,7 +217,7 @@ void api_name_cluster(struct http_response *response, const struct node_view *no
  * have been. `status` determines the HTTP status, the text and X-Raftkv-Outcome (api/error.c). */
 void api_finish_write(struct api_call *call, enum rk_status status, const struct sm_result *result,
                       const struct node_view *node, struct http_response *response);
-/* After a write failed with RK_BEHIND: replaces `frame` by a reduced command that older members can read, and adds a
+/* After the state machine has refused a write: replaces `frame` by the reduced command from propose_fallback(), and adds its
  * warning. The server then proposes `frame` again. Returns false if the request has no such command. */
 bool api_fall_back(struct api_call *call);
 /* After an accepted write with waits_after_write: turns the call into an API_READ that blocks on its content. */

@@ -37,7 +37,7 @@ static void refuse(struct http_response *response)
     answer_text(response, HTTP_STATUS_BAD_REQUEST, "The proxy's Idempotency-Key cannot be used");
 }
 
-/* The leader checks the deadline again, unless it runs an older version. */
+/* The leader checks the deadline again. */
 static bool proxy_key_admit(const struct api_call *call, const struct node_view *node,
                             struct http_response *response)
 {

@@ -13,7 +13,6 @@
 #include "api/machine_rights.h"
 #include "base/assert.h"
 #include "base/clock.h"
-#include "base/feature_levels.h"
 #include "base/frame.h"
 #include "base/hash.h"
 #include "base/le.h"
@@ -133,7 +132,7 @@ static void once_encode(const struct api_call *call, const struct sm_command *co
     sm_command_encode(command, &inner);
     outer.once = once_of(call, key);
     /* proxy_key_admit() limits a proxy's first copies, so they do not use up the client's share. */
-    if (call->root->feature_level >= SM_ONCE_CLIENT_LEVEL && !proxy_key_is_first(call)) {
+    if (!proxy_key_is_first(call)) {
         outer.once.client = once_client(call, client);
     }
     outer.once.command = rk_buf_bytes(&inner);
@@ -165,9 +164,8 @@ static void guard_encode(struct api_call *call, const struct sm_command *command
 
     outer.type = SM_COMMAND_GUARDED;
     outer.guarded = (struct sm_command_guarded){.accessor = rights->accessor,
-                                                .allows_by_default = rights->allows_by_default};
-    /* Below that level the write must still go through, and only this node makes the strict checks. */
-    outer.guarded.is_strict = call->access->root->feature_level >= SM_GUARDED_STRICT_LEVEL;
+                                                .allows_by_default = rights->allows_by_default,
+                                                .is_strict = true};
     (void)access_may_do(call->access, call->access->root, command);
     sm_command_encode(&outer, &call->frame);
 }
@@ -182,7 +180,7 @@ static bool needs_annotation(const struct api_call *call, const struct sm_comman
 /* A sync writes only with transactions, so no other command needs the mark. */
 static bool is_outside_sync(const struct api_call *call, const struct sm_command *command)
 {
-    if (command->type != SM_COMMAND_TXN || call->root->feature_level < SM_EVIDENCE_LEVEL) {
+    if (command->type != SM_COMMAND_TXN) {
         return false;
     }
     const char *header = http_request_header(call->request, "X-Raftkv-Sync");

@@ -4,7 +4,6 @@
 #include "apps/json.h"
 #include "apps/paths.h"
 #include "base/equal.h"
-#include "base/feature_levels.h"
 #include "statemachine/apps/freeze.h"
 #include "statemachine/apps/rollout.h"
 #include "statemachine/apps/sources_format.h"
@@ -49,8 +48,7 @@ static bool needs_record(const struct sm_root *root, const struct sm_app *app,
 {
     struct sm_app_version pending;
 
-    return root->feature_level >= SM_GUARANTEES_LEVEL && merge->fault == SM_APP_OK &&
-           app->stable_number > 0 &&
+    return merge->fault == SM_APP_OK && app->stable_number > 0 &&
            (app->hold.record.size > 0 || app->definition.after.size > 0 ||
             (sm_app_version_get(root, app->definition.name, app->unpromoted_number, &pending) &&
              !rk_bytes_equal(pending.document, rk_buf_bytes(&merge->document))));

@@ -6,7 +6,6 @@
 #include "apps/merger.h"
 #include "apps/sample.h"
 #include "base/equal.h"
-#include "base/feature_levels.h"
 #include "statemachine/apps/rollout.h"
 #include "statemachine/key_visitor.h"
 
@@ -208,7 +207,7 @@ static enum app_outcome hold_judge(struct guard *guard, const struct sm_app *app
         return APP_UNHARMED;
     }
     app_attempt_make(&guard->trial, app, false, merge, &layers);
-    if (merge->fault == SM_APP_SCHEMA && root->feature_level >= SM_GUARANTEES_LEVEL) {
+    if (merge->fault == SM_APP_SCHEMA) {
         return APP_HARMED;
     }
     return merge->held.count > 0 ? APP_HELD : APP_UNHARMED;

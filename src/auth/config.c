@@ -333,26 +333,6 @@ static bool mappings_check(const struct auth_config *config, enum auth_setting s
     return true;
 }
 
-uint32_t auth_config_level(const struct rk_json_value *object)
-{
-    struct rk_json_walk walk;
-    struct rk_bytes name;
-    struct rk_json_value value;
-    uint32_t level = 0;
-
-    for (rk_json_walk_begin(&walk, object); rk_json_walk_member(&walk, &name, &value);) {
-        /* An older member rejects every login if the field is present, even as false. */
-        if (rk_json_name_is(name, names[AUTH_DISABLE_USERINFO]) && !is_empty(&value)) {
-            return 10;
-        }
-        if (is_default_switch(name, &value) ||
-            (rk_json_name_is(name, names[AUTH_DISCOVERY_URL]) && !is_empty(&value))) {
-            level = 9;
-        }
-    }
-    return level;
-}
-
 bool auth_config_check(const struct auth_config *config, struct rk_buf *why)
 {
     return keys_check(config, why) && dependencies_check(config, why) &&

@@ -56,9 +56,6 @@ bool auth_config_read(const struct rk_json_value *object, struct auth_config *re
 /* Makes the slower checks that a new configuration must pass: keys, certificates, the URL and the mappings. */
 bool auth_config_check(const struct auth_config *config, struct rk_buf *why);
 
-/* Returns the feature level that the fields of a valid configuration need, or 0 if any level with auth methods will do. */
-uint32_t auth_config_level(const struct rk_json_value *object);
-
 enum auth_scheme { AUTH_NO_URL, AUTH_HTTP, AUTH_HTTPS }; /* in order of security */
 /* Returns AUTH_NO_URL unless `value` is an http or https URL of at most AUTH_URL_SIZE_MAX bytes. */
 enum auth_scheme auth_url_scheme(const struct rk_json_value *value);

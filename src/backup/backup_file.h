@@ -101,7 +101,6 @@ struct backup_summary {
     uint64_t tokens_count;
     uint64_t ttls_count;     /* keys with a TTL */
     uint64_t services_count; /* instances */
-    bool has_registry;       /* the catalog was used, but may be empty now */
     uint32_t feature_level;  /* level of the cluster that was saved */
     uint64_t tombstones_count;
     uint64_t records_count;

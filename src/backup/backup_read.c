@@ -221,7 +221,6 @@ enum rk_status backup_open(snap_read *read, void *context, uint64_t unpacked_max
         return status;
     }
     if (keyring_lack(reader->about.key) != NULL) {
-        /* Up to 0.5.0, `raftkv snapshot restore` recognizes the first four words in a response. */
         *ret_why = keyring_is_loaded()
                        ? "the backup is encrypted with a key that is not in encryption-key-file"
                        : "the backup is encrypted, but encryption-key-file is not set";

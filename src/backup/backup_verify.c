@@ -5,7 +5,6 @@
 #include "base/feature_levels.h"
 #include "base/le.h"
 #include "omap/omap.h"
-#include "statemachine/feature.h"
 #include "statemachine/image/image.h"
 #include "statemachine/image/restore.h"
 
@@ -114,7 +113,6 @@ static void sum_up(const struct backup_reader *reader, const struct sm_image_sum
     ret->tokens_count = image->counts[SM_IMAGE_TOKENS];
     ret->ttls_count = image->counts[SM_IMAGE_TTLS];
     ret->services_count = image->services_count;
-    ret->has_registry = image->counts[SM_IMAGE_REGISTRY] > 0;
     ret->feature_level = image->feature_level;
 }
 

@@ -1,7 +1,7 @@
 /* confirm.c -- see confirm.h.
  *
- * A doubt about one check is named "CHECK/MEMBER", two hashes of roster.h in hexadecimal. Releases at feature
- * level 4 store such a name and ignore it, since no member's name contains a slash. */
+ * A doubt about one check is named "CHECK/MEMBER", two hashes of roster.h in hexadecimal. No member's name
+ * contains a slash. */
 #include <inttypes.h>
 #include <stdio.h>
 

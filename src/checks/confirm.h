@@ -6,7 +6,7 @@
  * owner keeps probing, and withdraws the doubt when it connects again.
  *
  * The confirmer acknowledges a doubt with a later one of its own. Without an acknowledgement within
- * confirm_wait_ms the owner reports its failures itself: the confirmer may be an older release, or may be unable
+ * confirm_wait_ms the owner reports its failures itself: the confirmer may be unable
  * to run checks. A member that is alone reports at once.
  *
  * Thread: the runner's, within a turn.

@@ -54,10 +54,10 @@ struct wire_envelope {
     raft_node_id from;
     raft_node_id to;
     uint64_t from_incarnation;
-    uint64_t process;             /* drawn when the sender started; 0: release 0.4.0 or earlier */
+    uint64_t process;             /* drawn when the sender started */
     uint32_t protocol;            /* RK_PROTOCOL_VERSION */
     uint32_t election_timeout_ms; /* the sender's value of this cluster-wide setting */
-    uint32_t feature_level;       /* highest that the sender supports; 0: release 0.1 */
+    uint32_t feature_level;       /* highest that the sender supports; 0: not stated */
     struct wire_check check;      /* only in heartbeats and their responses */
     struct wire_quota quota;      /* likewise */
     uint64_t wall_ms;   /* the sender's Unix time, in heartbeat responses; 0: not reported */
@@ -124,7 +124,6 @@ struct wire_identity {
     uint64_t asked_checks;      /* how many such checks the responder has finished */
     char leader_address[RK_ADDRESS_SIZE_MAX + 1]; /* "" if unknown */
     uint32_t cluster_level; /* feature level that members must support; 0: not reported */
-    bool is_new_cluster;    /* the cluster has yet to enable key history */
 };
 void wire_encode_identity(const struct wire_identity *identity, struct rk_buf *buf);
 RK_MUST_USE enum rk_status wire_decode_identity(struct rk_bytes body, struct wire_identity *ret,

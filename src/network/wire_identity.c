@@ -19,14 +19,11 @@ void wire_encode_identity(const struct wire_identity *identity, struct rk_buf *b
     wire_put_hex(&json, "asked_incarnation", identity->asked_incarnation);
     wire_put_number(&json, "asked_id", identity->asked_id);
     rk_json_member_text(&json, "leader_address", identity->leader_address);
-    if (identity->asked_is_there) { /* missing from older versions, who do not look */
+    if (identity->asked_is_there) {
         wire_put_number(&json, "asked_is_there", 1);
     }
     if (identity->cluster_level > 0) {
         wire_put_number(&json, "cluster_level", identity->cluster_level);
-    }
-    if (identity->is_new_cluster) {
-        wire_put_number(&json, "new_cluster", 1);
     }
     if (identity->knows_cluster) {
         wire_put_number(&json, "knows_cluster", 1);
@@ -69,7 +66,6 @@ enum rk_status wire_decode_identity(struct rk_bytes body, struct wire_identity *
     WIRE_TEXT(&line, "leader_address", ret->leader_address, RK_ADDRESS_SIZE_MAX);
     ret->asked_is_there = WIRE_OPTIONAL(&line, "asked_is_there", 1) == 1;
     ret->cluster_level = (uint32_t)WIRE_OPTIONAL(&line, "cluster_level", UINT32_MAX);
-    ret->is_new_cluster = WIRE_OPTIONAL(&line, "new_cluster", 1) == 1;
     ret->knows_cluster = WIRE_OPTIONAL(&line, "knows_cluster", 1) == 1;
     ret->asked_checks = WIRE_OPTIONAL(&line, "asked_checks", WIRE_NUMBER_MAX);
     ret->asked_answers = WIRE_OPTIONAL(&line, "asked_answers", 1) == 1;

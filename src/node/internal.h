@@ -28,6 +28,7 @@
 #include "node/leader/health.h"
 #include "node/leader/history_upkeep.h"
 #include "node/leader/initial_token.h"
+#include "node/leader/level_raise.h"
 #include "node/leader/token_purge.h"
 #include "node/log/disk_job.h"
 #include "node/log/log.h"
@@ -38,6 +39,7 @@
 #include "node/peer/transport.h"
 #include "node/propose/proposals.h"
 #include "node/request/blocking_queries.h"
+#include "node/request/level_request.h"
 #include "node/request/reads.h"
 #include "node/request/writes.h"
 #include "node/snapshot/snapshots.h"
@@ -77,6 +79,8 @@ struct node {
     struct node_health health;
     struct initial_token initial_token;
     struct token_purge token_purge;
+    struct level_raise level_raise;
+    struct level_request level_request;
     struct history_upkeep history_upkeep;
 
     struct app_merges merges;

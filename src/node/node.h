@@ -28,7 +28,6 @@ struct node_start_options {
     struct high_water *water;        /* likewise; NULL with a memory store */
     struct snap_store *snaps;        /* likewise */
     struct data_dir *dir;            /* borrowed; NULL with a memory store */
-    const char *new_cluster_path;    /* borrowed, or NULL; see leader/history_upkeep.h */
     const char *cluster_exists_path; /* borrowed, or NULL; see bootstrap/forming.h */
     struct root_board *board;        /* borrowed; the node publishes its state there */
     uint32_t peer_connections_max;   /* in each direction; 0: 1024 */

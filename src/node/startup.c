@@ -6,6 +6,7 @@
 
 #include "base/assert.h"
 #include "base/clock.h"
+#include "base/feature_levels.h"
 #include "base/frame.h"
 #include "base/heap.h"
 #include "base/log.h"
@@ -90,12 +91,28 @@ static uint64_t chain_of(const struct raft_entry *entry)
     return rk_frame_read(entry->frame, &frame, &size) == RK_OK ? frame.chain : 0;
 }
 
+/* Returns the level to which the entry raises the cluster, if this node does not support it, and otherwise 0. The entries that
+ * need a level always follow that entry. */
+static uint32_t unsupported_level(const struct node_context *context,
+                                  const struct raft_entry *entry)
+{
+    const struct rk_bytes body = rk_frame_body(entry->frame);
+    struct sm_command raise;
+
+    return entry->type == RAFT_ENTRY_COMMAND && body.size > 0 &&
+                   body.data[0] == SM_COMMAND_FEATURE_LEVEL &&
+                   sm_command_decode(body, &raise) == RK_OK &&
+                   raise.feature_level.level > context->options->feature_level_max
+               ? raise.feature_level.level
+               : 0;
+}
+
 static enum rk_status on_entry(void *context, const struct raft_entry *entry)
 {
     struct restoring *restoring = context;
 
     restoring->has_command = restoring->has_command || entry->type == RAFT_ENTRY_COMMAND;
-    restoring->level_above = feature_above(&restoring->node->context, entry);
+    restoring->level_above = unsupported_level(&restoring->node->context, entry);
     if (restoring->level_above > 0) {
         return RK_BEHIND;
     }
@@ -124,10 +141,11 @@ static enum rk_status on_entry(void *context, const struct raft_entry *entry)
 static void say_too_old(const struct node *node, uint32_t level, char *message, size_t message_size)
 {
     (void)snprintf(message, message_size,
-                   "data directory %s is of feature level %u, and this version reads up to %u: it "
-                   "is too old for this cluster",
-                   node->context.options->data_dir, level,
-                   node->context.options->feature_level_max);
+                   "data directory %s is of feature level %u, and this version reads up to %u: %s",
+                   node->context.options->data_dir, level, node->context.options->feature_level_max,
+                   level <= RK_FEATURE_LEVEL_MAX
+                       ? "remove feature-level-max, which cannot lower the level"
+                       : "it is too old for this cluster");
 }
 
 static enum rk_status say_of_database(enum rk_status status, char *message, size_t message_size)

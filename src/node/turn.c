@@ -109,6 +109,8 @@ static void start_work(struct node *node)
     node_deliver_results(node);
     node_apply(node);
 
+    level_raise_turn(&node->level_raise);
+    level_request_turn(&node->level_request);
     history_upkeep_turn(&node->history_upkeep);
     expiry_turn(&node->expiry);
     health_turn(&node->health);

@@ -37,8 +37,10 @@ struct node *node_new(const struct node_start_options *start)
     node->health.proposals = &node->proposals;
     node->initial_token =
         (struct initial_token){.proposals = &node->proposals, .command = start->acl_bootstrap};
-    history_upkeep_open(&node->history_upkeep, &node->proposals, &node->log.time,
-                        start->new_cluster_path);
+    node->level_raise.proposals = &node->proposals;
+    node->level_request.transport = &node->transport;
+    node->history_upkeep = (struct history_upkeep){
+        .proposals = &node->proposals, .time = &node->log.time, .due_ms = UINT64_MAX};
     node->token_purge.proposals = &node->proposals;
     check_expiry_open(&node->check_expiry, &node->proposals, &node->log.time);
     app_merges_open(&node->merges, &node->proposals, start->board);

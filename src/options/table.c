@@ -199,7 +199,7 @@ static const struct options_row rows[] = {
      .value = "",
      .derived = "the highest level that this version supports",
      .example = "1",
-     RANGE(RK_FEATURE_LEVEL_FIRST, RK_FEATURE_LEVEL_MAX),
+     RANGE(RK_FEATURE_LEVEL_MIN, RK_FEATURE_LEVEL_MAX),
      AT(feature_level_max),
      .help = "Highest feature level that this node reports as supported. The cluster accepts a "
              "write only if every member supports the feature level that the write needs. To keep "

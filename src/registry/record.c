@@ -150,17 +150,6 @@ bool registry_record_read(enum registry_kind kind, struct rk_bytes bytes,
     return record_has_required_fields(ret);
 }
 
-bool registry_record_has(struct rk_bytes bytes, uint8_t tag)
-{
-    for (size_t at = 0; at + HEAD_SIZE <= bytes.size;
-         at += HEAD_SIZE + (size_t)rk_le_u16(&bytes.data[at + 1])) {
-        if (bytes.data[at] == tag) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* --- writing --- */
 
 static void put(struct rk_buf *buf, uint8_t tag, struct rk_bytes value)

@@ -96,9 +96,6 @@ struct registry_record {
 bool registry_record_read(enum registry_kind kind, struct rk_bytes bytes,
                           struct registry_record *ret);
 
-/* Whether an encoded record has the field. Does not validate the record. */
-bool registry_record_has(struct rk_bytes bytes, uint8_t tag);
-
 uint64_t registry_number(const struct registry_record *record, uint8_t tag);
 /* Returns a string, or an encoded list or map. */
 static inline struct rk_bytes registry_text(const struct registry_record *record, uint8_t tag)

@@ -75,12 +75,6 @@ static bool expects_recovery(const struct decision *it)
 
 static void move_add(struct decision *it, struct sm_move move)
 {
-    if (!it->subject->has_guarantees) { /* only the earlier health can express a slot */
-        if (move.slot != 0 && move.health_before > SM_APP_WARNING) {
-            move.health_before = SM_APP_WARNING;
-        }
-        move.slot = sm_app_implied_slot(move.health_before);
-    }
     sm_move_append(&move, it->moves);
     it->moves_count++;
     it->has_chosen |= move.kind == SM_MOVE_TO_CANDIDATE;
@@ -89,7 +83,7 @@ static void move_add(struct decision *it, struct sm_move move)
 /* A holder needs no further slot, unless it is still serving and there are more holders than slots, as after `--now`. */
 static bool exceeds_slots(const struct decision *it, const struct sm_move *move)
 {
-    return it->subject->has_guarantees && !it->subject->rollout.pace.is_hurried &&
+    return !it->subject->rollout.pace.is_hurried &&
            it->survey->tally.holders_count > it->slots_count && move->slot != 0 &&
            move->own_health <= SM_APP_WARNING && move->kind <= SM_MOVE_TO_CANDIDATE;
 }
@@ -105,7 +99,7 @@ static uint32_t take(struct decision *it, enum survey_group group, uint32_t coun
            sm_move_next(&rest, &move)) {
         if (is_paced(group) && it->free_count == 0) {
             it->lacks_slot = true;
-            it->plan->is_stalled = is_blocked(it) && it->subject->has_guarantees;
+            it->plan->is_stalled = is_blocked(it);
             break;
         }
         if (exceeds_slots(it, &move)) {
@@ -123,7 +117,7 @@ static uint32_t take(struct decision *it, enum survey_group group, uint32_t coun
 }
 
 /* A holder that is gone has been replaced if the fleet is as large without it as when it took its slot. This holds whether
- * the replacement came before or after the loss. A slot from before SM_GUARANTEES_LEVEL lacks that size, and ends with its holder. */
+ * the replacement came before or after the loss. A slot from before feature level 10 lacks that size, and ends with its holder. */
 static void replaced_release(struct decision *it)
 {
     struct rk_bytes rest = rk_buf_bytes(&it->survey->moves[GROUP_GONE]);
@@ -292,7 +286,7 @@ static uint64_t bake_end_ms(const struct survey_subject *subject, uint64_t since
 static enum sm_plan_verdict person_ask(struct decision *it)
 {
     it->wait.message = sm_rollout_doubt_message(&it->subject->rollout);
-    return waits(it, WAIT_INCONCLUSIVE, it->subject->can_ask ? SM_PLAN_ASK : SM_PLAN_RUN);
+    return waits(it, WAIT_INCONCLUSIVE, SM_PLAN_ASK);
 }
 
 static enum sm_plan_verdict evidence_await(struct decision *it, enum wait_cause cause,
@@ -334,7 +328,7 @@ static bool awaits_successor(const struct decision *it)
 {
     const struct sm_rollout *rollout = &it->subject->rollout;
 
-    return it->subject->needs_evidence && rollout->defers_changes && rollout->filled_ms > 0;
+    return rollout->defers_changes && rollout->filled_ms > 0;
 }
 
 /* Requests that hang are never counted, so they look like none. The candidate has traffic_patience_ms() to complete one. */
@@ -342,8 +336,7 @@ static bool may_hang(const struct decision *it)
 {
     const struct survey_subject *subject = it->subject;
 
-    return traffic_has_stopped(&it->plan->traffic) && subject->can_ask &&
-           it->survey->tally.ready_count > 0 &&
+    return traffic_has_stopped(&it->plan->traffic) && it->survey->tally.ready_count > 0 &&
            survey_clock_has_run(&subject->clock,
                                 rk_max_u64(bake_start_ms(it), subject->traffic->candidate_ms),
                                 traffic_patience_ms(&subject->app.definition.policy));
@@ -410,11 +403,9 @@ static void traffic_consult(struct decision *it)
                                       .baking_since_ms =
                                           is_baking ? rk_max_u64(began_ms, tally->last_ready_ms)
                                                     : subject->clock.now_ms,
-                                      .has_live_stable = tally->live_stable_count > 0,
-                                      .needs_evidence = subject->needs_evidence};
+                                      .has_live_stable = tally->live_stable_count > 0};
 
-    if (subject->has_guarantees && tally->chosen_count > 0 &&
-        !sm_rollout_has_stepped_back(&subject->rollout)) {
+    if (tally->chosen_count > 0 && !sm_rollout_has_stepped_back(&subject->rollout)) {
         it->awaits_traffic = !traffic_judge(subject->traffic, &step, &it->plan->traffic);
     }
 }
@@ -617,7 +608,7 @@ uint32_t decide_plan(const struct survey *survey, const struct survey_subject *s
             (void)take(&it, GROUP_UNPACED, UINT32_MAX);
             outdated_switch(&it);
         }
-        if (subject->needs_evidence && subject->rollout.harm.phase == SM_HARM_NONE &&
+        if (subject->rollout.harm.phase == SM_HARM_NONE &&
             (it.has_chosen || tally->chosen_count > 0)) {
             ret->harm = harm_baseline(tally, subject);
         }

@@ -270,7 +270,7 @@ struct harm_verdict harm_judge(const struct survey_tally *tally,
                          .harm = *old};
 
     it.harm.offers_count = 0; /* unless cures_plan() renews them */
-    /* Release 0.5.0 counts the instances that were already down, and keeps has_traffic after the harm. */
+    /* A record from feature level 11 counts the instances that were already down, and keeps has_traffic after the harm. */
     it.harm.fleet_count = excess(old->fleet_count, old->legacy.excused_count);
     it.harm.legacy.excused_count = 0;
     it.harm.has_traffic &= old->phase != SM_HARM_WATCHING;

@@ -1,7 +1,6 @@
 #include "rollouts/planner.h"
 
 #include "base/assert.h"
-#include "base/feature_levels.h"
 #include "base/heap.h"
 #include "base/min.h"
 #include "registry/outage.h"
@@ -176,8 +175,7 @@ static void occupancy_consult(struct app_planner *planner, const struct sm_root 
 {
     struct rk_bytes name;
 
-    if (subject->needs_evidence &&
-        sm_app_next_unsettled(root, (struct rk_bytes){.size = 0}, &name) &&
+    if (sm_app_next_unsettled(root, (struct rk_bytes){.size = 0}, &name) &&
         sm_app_next_unsettled(root, name, &name)) {
         subject->occupancy = planner->occupancy;
         subject->is_occupancy_unknown = !planner->knows_occupancy;
@@ -237,9 +235,6 @@ static void app_continue(struct app_planner *planner, const struct sm_root *root
 {
     struct survey_subject subject = {.rollout = sm_rollout_get(root, name_bytes(&planner->app)),
                                      .clock = planner->clock,
-                                     .has_guarantees = root->feature_level >= SM_GUARANTEES_LEVEL,
-                                     .needs_evidence = root->feature_level >= SM_EVIDENCE_LEVEL,
-                                     .can_ask = root->feature_level >= SM_INCONCLUSIVE_LEVEL,
                                      .meter = planner->meter};
     struct sm_app_instance instance;
     struct sm_reporters walk;

@@ -94,7 +94,7 @@ static void holder_add(const struct visit *it)
 {
     it->survey->tally.holders_count++;
     it->survey->tally.overdue_holders_count += it->is_overdue;
-    if (it->instance->is_silent && !it->may_return && it->subject->has_guarantees) {
+    if (it->instance->is_silent && !it->may_return) {
         group_add(it, GROUP_GONE, (struct sm_move){.kind = SM_MOVE_RELEASE});
     }
 }
@@ -206,8 +206,7 @@ static bool awaits_checks(const struct visit *it)
 {
     const struct sm_app_instance *instance = it->instance;
 
-    return it->subject->has_guarantees && !it->is_overdue &&
-           instance->assignment.progress < SM_APP_LAPSED &&
+    return !it->is_overdue && instance->assignment.progress < SM_APP_LAPSED &&
            (!instance->is_checked || (instance->assignment.progress == SM_APP_READY &&
                                       instance->own_health == SM_APP_CRITICAL));
 }
@@ -262,7 +261,7 @@ static bool may_be_dead(const struct visit *it)
     const struct sm_app_instance *instance = it->instance;
     const uint64_t stable_number = it->subject->app.stable_number;
 
-    if (!it->subject->needs_evidence || !instance->is_canary) {
+    if (!instance->is_canary) {
         return false;
     }
     return instance->assignment.number == stable_number
@@ -295,16 +294,14 @@ static void group_merge(struct survey *survey, enum survey_group from, enum surv
 /* Whether the instance was assigned its version as a cure, and is still down. */
 static bool awaits_cure(const struct visit *it)
 {
-    return it->subject->needs_evidence && !is_healthy(it) &&
-           !sm_app_was_healthy(&it->instance->assignment);
+    return !is_healthy(it) && !sm_app_was_healthy(&it->instance->assignment);
 }
 
 /* The latest version that a canary runs or is about to run. */
 static uint64_t canary_number_of(const struct visit *it)
 {
     const struct sm_app_instance *instance = it->instance;
-    const bool has_rejected =
-        it->subject->needs_evidence && instance->rejected_number == instance->assignment.number;
+    const bool has_rejected = instance->rejected_number == instance->assignment.number;
 
     return has_rejected || awaits_cure(it)
                ? instance->applied_number

@@ -27,9 +27,6 @@ struct survey_subject {
     struct survey_clock clock;
     const struct traffic_meter *meter;
     const struct traffic_series *traffic;
-    bool has_guarantees; /* the cluster has SM_GUARANTEES_LEVEL */
-    bool needs_evidence; /* it has SM_EVIDENCE_LEVEL */
-    bool can_ask;        /* it has SM_INCONCLUSIVE_LEVEL */
     bool is_frozen;
     /* Both are unset while no other app is unsettled. */
     const struct occupancy *occupancy;

@@ -34,7 +34,7 @@ static struct evidence evidence_of(const struct traffic_series *series,
             it.count++;
             it.last_ms = rk_max_u64(it.last_ms, interval->end_ms);
             it.fresh_count += interval->end_ms > warm_ms;
-            it.outages_count += traffic_is_outage(series, interval, step->needs_evidence);
+            it.outages_count += traffic_is_outage(series, interval);
         }
     }
     it.is_flowing = it.is_early || is_recent(step, it.last_ms);
@@ -82,7 +82,7 @@ static bool state_judge(const struct traffic_series *series, const struct traffi
     const bool has_reference = is_recent(step, series->stable_ms) || ret->usual.requests_count > 0;
     const bool lacks_requests =
         sm_rollout_is_in_first_step(step->rollout) && series->requests_count < policy->min_requests;
-    /* Older clients have no counts until their first request, which a quiet app may not get. */
+    /* Some clients have no counts until their first request, which a quiet app may not get. */
     const bool is_quiet = !is_recent(step, series->stable_ms) &&
                           still_arrives(step, series->stable_counted_ms) &&
                           series->requests_count == 0 && !lacks_requests;
@@ -128,7 +128,7 @@ bool traffic_judge(const struct traffic_series *series, const struct traffic_ste
     series = series->number == step->rollout->number ? series : &empty;
     ret->stable_number = step->app->stable_number;
     ret->usual = ret->usual.requests_count > 0 ? ret->usual : series->usual;
-    const double score = traffic_score(series, policy, step->needs_evidence, ret);
+    const double score = traffic_score(series, policy, ret);
     if (!sm_traffic_has_failed(ret)) {
         const struct evidence evidence = evidence_of(series, step);
         /* The mark makes a new leader wait for as many good intervals as a step needs. */
@@ -141,11 +141,6 @@ bool traffic_judge(const struct traffic_series *series, const struct traffic_ste
             (ret->state == SM_TRAFFIC_IDLE || ret->state == SM_TRAFFIC_NO_STABLE)) {
             ret->state = SM_TRAFFIC_SUSPECT;
         }
-    }
-    if (!step->needs_evidence) {
-        ret->state = ret->state > SM_TRAFFIC_LATENCY ? SM_TRAFFIC_MISSING : ret->state;
-        ret->is_suspect = ret->is_against_usual = false;
-        ret->usual = (struct sm_traffic_group){.requests_count = 0};
     }
     return may_pass;
 }

@@ -16,7 +16,6 @@ struct traffic_step {
     uint64_t now_ms;
     uint64_t baking_since_ms;
     bool has_live_stable; /* an instance of the stable version is, or may soon be, healthy */
-    bool needs_evidence;  /* the cluster has SM_EVIDENCE_LEVEL */
 };
 
 /* Sets *ret to the verdict, and returns whether the traffic allows the step to pass. */

@@ -16,11 +16,10 @@ static double larger(double a, double b)
     return a > b ? a : b;
 }
 
-bool traffic_is_outage(const struct traffic_series *series, const struct traffic_interval *it,
-                       bool can_step_back)
+bool traffic_is_outage(const struct traffic_series *series, const struct traffic_interval *it)
 {
     /* Without stable instances, only a return to the stable version can show whether new trouble is the candidate's. */
-    if (it->is_new_outage && can_step_back) {
+    if (it->is_new_outage) {
         return true;
     }
     /* Otherwise the stable instances must be in trouble, and the candidate not clearly better. An outage in the usual
@@ -183,7 +182,7 @@ static uint32_t failing_score(const struct traffic_series *series)
 }
 
 double traffic_score(const struct traffic_series *series, const struct sm_app_policy *policy,
-                     bool can_step_back, struct sm_traffic *ret)
+                     struct sm_traffic *ret)
 {
     const double failing = failing_score(series);
     struct run run = {.is_against_usual = true};
@@ -191,7 +190,7 @@ double traffic_score(const struct traffic_series *series, const struct sm_app_po
 
     for (uint32_t i = series->intervals_count; i-- > 0 && !sm_traffic_has_failed(ret);) {
         const struct traffic_interval *it = &series->intervals[i];
-        if (!traffic_is_comparable(it) || traffic_is_outage(series, it, can_step_back)) {
+        if (!traffic_is_comparable(it) || traffic_is_outage(series, it)) {
             continue;
         }
         run_add(&run, policy, it);

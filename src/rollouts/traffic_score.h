@@ -15,12 +15,11 @@
 enum { TRAFFIC_FAILING_SCORE = 8 }; /* in a short step */
 
 /* Whether an interval says nothing about the candidate, because its trouble may have another cause. */
-bool traffic_is_outage(const struct traffic_series *series, const struct traffic_interval *it,
-                       bool can_step_back);
+bool traffic_is_outage(const struct traffic_series *series, const struct traffic_interval *it);
 
 /* Tests every run of intervals that ends with the latest one, so earlier good intervals earn no credit. Returns the highest
  * score. *ret gets the state and the numbers of a run that fails, or else the numbers of the longest. */
 double traffic_score(const struct traffic_series *series, const struct sm_app_policy *policy,
-                     bool can_step_back, struct sm_traffic *ret);
+                     struct sm_traffic *ret);
 
 #endif

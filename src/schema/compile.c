@@ -85,16 +85,12 @@ static bool compile_regexp(struct compiler *compiler, const struct document_node
 {
     const char *reason = NULL;
     const char *basic_reason = NULL;
-    /* Nodes below feature level 9 read a pattern as RE2, and every pattern that they accept must remain valid. */
-    struct regexp *basic = regexp_new(pattern, &basic_reason);
 
-    compiler->schema->is_extended |= basic == NULL;
     *ret = regexp_new_ecma(pattern, &reason);
-    if (*ret != NULL) {
-        regexp_free(basic);
-    } else if (basic != NULL) {
-        *ret = basic;
-    } else {
+    if (*ret == NULL) {
+        *ret = regexp_new(pattern, &basic_reason); /* a stored schema may have the syntax of RE2 */
+    }
+    if (*ret == NULL) {
         return compiler_fail(compiler, at, "invalid pattern \"%s\": %s", excerpt_of(pattern).text,
                              reason);
     }
@@ -126,7 +122,6 @@ static bool compile_format(struct compiler *compiler, enum draft draft, struct r
     /* Drafts after 7 treat formats as annotations. All but `regex` stay enforced there for compatibility. */
     if (draft <= DRAFT_7 &&
         rk_bytes_equal_text(rule->value->text, format_table[FORMAT_REGEX].name)) {
-        compiler->schema->is_extended = true;
         rule->number = FORMAT_REGEX;
         return true;
     }
@@ -179,7 +174,6 @@ static bool compile_exclusive(struct compiler *compiler, const struct subschema 
         (draft != DRAFT_4 && draft != DRAFT_UNKNOWN)) {
         return compile_number(compiler, rule, SHAPE_NUMBER);
     }
-    compiler->schema->is_extended = true;
     rule->keyword = compare_is_true(rule->value) ? rule->keyword : inclusive;
     rule->value = bound->value;
     return true;
@@ -216,7 +210,6 @@ static bool compile_enum(struct compiler *compiler, struct rule *rule)
 
     rule->order = memcpy(arena_alloc(&compiler->schema->arena, size), order, size);
     rk_heap_free(order);
-    compiler->schema->is_extended |= size == 0;
     return true;
 }
 
@@ -303,16 +296,12 @@ static bool select_keyword(struct compiler *compiler, struct subschema *subschem
         return compiler_warn(compiler, &member->key,
                              keyword == KEYWORDS_COUNT ? IGNORED_KEYWORD : IGNORED_IN_DRAFT);
     }
-    compiler->schema->is_extended |= keyword_table[keyword].is_extended;
     if (keyword >= KEYWORD_COMMENT) {
         return check_annotation(compiler, member, keyword_table[keyword].shape);
     }
-    if (keyword != KEYWORD_REF && keyword_table[keyword].types != TYPES_NONE &&
+    if (draft <= DRAFT_7 && keyword != KEYWORD_REF && keyword_table[keyword].types != TYPES_NONE &&
         document_find(subschema->node, rk_bytes_of("$ref")) != NULL) {
-        compiler->schema->is_extended = true;
-        if (draft <= DRAFT_7) {
-            return compiler_warn(compiler, &member->key, IGNORED_NEXT_TO_REF);
-        }
+        return compiler_warn(compiler, &member->key, IGNORED_NEXT_TO_REF);
     }
     subschema->keywords |= UINT64_C(1) << keyword;
     values[keyword] = &member->value;
@@ -410,7 +399,6 @@ enum rk_status schema_compile(struct rk_bytes text, const struct schema_options 
                               struct schema_budget *budget, struct schema **ret,
                               struct schema_violation *violation)
 {
-    const int64_t steps_before = budget->steps;
     struct schema *schema = rk_heap_zalloc(1, sizeof(*schema));
     struct compiler compiler = {
         .schema = schema, .budget = budget, .violation = violation, .tail = &schema->root};
@@ -429,8 +417,6 @@ enum rk_status schema_compile(struct rk_bytes text, const struct schema_options 
         schema_free(schema);
         return report_status(violation);
     }
-    /* Older nodes compile a schema within the budget of a value. */
-    schema->is_extended |= steps_before - budget->steps > SCHEMA_BUDGET_STEPS;
     *ret = schema;
     return RK_OK;
 }

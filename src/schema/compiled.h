@@ -56,7 +56,6 @@ struct schema {
     struct arena arena;
     struct rk_buf patterns; /* pointers to all regular expressions */
     size_t patterns_size;
-    bool is_extended;
     bool refers_to_files; /* possibly only to the main file, by its name */
     uint32_t files_count;
     struct compiled_file files[SCHEMA_FILES_MAX];

@@ -67,7 +67,6 @@ bool compiler_warn(struct compiler *compiler, const struct document_node *name, 
 {
     const uint32_t count = compiler->warnings_count;
 
-    compiler->schema->is_extended = true;
     if (compiler->options.is_strict) {
         return fail_ignored(compiler, name, reason);
     }

@@ -5,8 +5,8 @@
 #include "schema/format.h"
 #include "schema/text.h"
 
-#define KEYWORD_INFO(identifier, name, shape, types, drafts, is_extended) \
-    {name, SHAPE_##shape, TYPES_##types, DRAFTS_##drafts, is_extended},
+#define KEYWORD_INFO(identifier, name, shape, types, drafts) \
+    {name, SHAPE_##shape, TYPES_##types, DRAFTS_##drafts},
 const struct keyword_info keyword_table[KEYWORDS_COUNT] = {KEYWORD_TABLE(KEYWORD_INFO)};
 
 const char *const keyword_type_names[TYPE_NAMES_COUNT] = {"null",  "boolean", "number", "string",

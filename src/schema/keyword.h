@@ -53,74 +53,74 @@ enum {
     DRAFTS_UNTIL_2019 = DRAFTS_ALL - (1 << DRAFT_2020),
 };
 
-/* X(identifier, name, shape, types, drafts, is_extended), in the order of evaluation. `properties` precedes the other
+/* X(identifier, name, shape, types, drafts), in the order of evaluation. `properties` precedes the other
  * object keywords so that an alternative of `oneOf` fails at its discriminating `const`. The keywords from
  * `definitions` on constrain nothing, and those from `$comment` on are annotations. Published schemas of
  * draft 4 rely on keywords of drafts 6 and 7, such as `const`, so those belong to all drafts. */
-#define KEYWORD_TABLE(X)                                                                \
-    X(REF, "$ref", REFERENCE, ALL, ALL, false)                                          \
-    X(DYNAMIC_REF, "$dynamicRef", DYNAMIC, ALL, FROM_2019, true)                        \
-    X(RECURSIVE_REF, "$recursiveRef", DYNAMIC, ALL, FROM_2019, true)                    \
-    X(TYPE, "type", TYPES, ALL, ALL, false)                                             \
-    X(CONST, "const", ANY, ALL, ALL, false)                                             \
-    X(ENUM, "enum", ENUM, ALL, ALL, false)                                              \
-    X(MINIMUM, "minimum", NUMBER, NUMBER, ALL, false)                                   \
-    X(EXCLUSIVE_MINIMUM, "exclusiveMinimum", EXCLUSIVE, NUMBER, ALL, false)             \
-    X(MAXIMUM, "maximum", NUMBER, NUMBER, ALL, false)                                   \
-    X(EXCLUSIVE_MAXIMUM, "exclusiveMaximum", EXCLUSIVE, NUMBER, ALL, false)             \
-    X(MULTIPLE_OF, "multipleOf", DIVISOR, NUMBER, ALL, false)                           \
-    X(MIN_LENGTH, "minLength", COUNT, STRING, ALL, false)                               \
-    X(MAX_LENGTH, "maxLength", COUNT, STRING, ALL, false)                               \
-    X(PATTERN, "pattern", PATTERN, STRING, ALL, false)                                  \
-    X(FORMAT, "format", FORMAT, STRING, ALL, false)                                     \
-    X(MIN_ITEMS, "minItems", COUNT, ARRAY, ALL, false)                                  \
-    X(MAX_ITEMS, "maxItems", COUNT, ARRAY, ALL, false)                                  \
-    X(PREFIX_ITEMS, "prefixItems", SCHEMA_LIST, ARRAY, FROM_2020, true)                 \
-    X(ITEMS, "items", SCHEMA_OR_LIST, ARRAY, ALL, false)                                \
-    X(ADDITIONAL_ITEMS, "additionalItems", SCHEMA, ARRAY, UNTIL_2019, false)            \
-    X(CONTAINS, "contains", SCHEMA, ARRAY, ALL, false)                                  \
-    X(MIN_CONTAINS, "minContains", COUNT, NONE, FROM_2019, true)                        \
-    X(MAX_CONTAINS, "maxContains", COUNT, NONE, FROM_2019, true)                        \
-    X(UNIQUE_ITEMS, "uniqueItems", BOOLEAN, ARRAY, ALL, false)                          \
-    X(PROPERTIES, "properties", SCHEMA_MAP, OBJECT, ALL, false)                         \
-    X(PATTERN_PROPERTIES, "patternProperties", PATTERN_MAP, OBJECT, ALL, false)         \
-    X(ADDITIONAL_PROPERTIES, "additionalProperties", SCHEMA, OBJECT, ALL, false)        \
-    X(PROPERTY_NAMES, "propertyNames", SCHEMA, OBJECT, ALL, false)                      \
-    X(REQUIRED, "required", NAMES, OBJECT, ALL, false)                                  \
-    X(MIN_PROPERTIES, "minProperties", COUNT, OBJECT, ALL, false)                       \
-    X(MAX_PROPERTIES, "maxProperties", COUNT, OBJECT, ALL, false)                       \
-    X(DEPENDENCIES, "dependencies", DEPENDENCIES, OBJECT, ALL, false)                   \
-    X(DEPENDENT_REQUIRED, "dependentRequired", DEPENDENCIES, OBJECT, FROM_2019, true)   \
-    X(DEPENDENT_SCHEMAS, "dependentSchemas", SCHEMA_MAP, OBJECT, FROM_2019, true)       \
-    X(ALL_OF, "allOf", SCHEMA_LIST, ALL, ALL, false)                                    \
-    X(ANY_OF, "anyOf", SCHEMA_LIST, ALL, ALL, false)                                    \
-    X(ONE_OF, "oneOf", SCHEMA_LIST, ALL, ALL, false)                                    \
-    X(NOT, "not", SCHEMA, ALL, ALL, false)                                              \
-    X(IF, "if", SCHEMA, ALL, ALL, false)                                                \
-    X(THEN, "then", SCHEMA, NONE, ALL, false)                                           \
-    X(ELSE, "else", SCHEMA, NONE, ALL, false)                                           \
-    X(UNEVALUATED_ITEMS, "unevaluatedItems", SCHEMA, ARRAY, FROM_2019, true)            \
-    X(UNEVALUATED_PROPERTIES, "unevaluatedProperties", SCHEMA, OBJECT, FROM_2019, true) \
-    X(DEFINITIONS, "definitions", SCHEMA_MAP, NONE, ALL, false)                         \
-    X(DEFS, "$defs", SCHEMA_MAP, NONE, ALL, true)                                       \
-    X(SCHEMA, "$schema", STRING, NONE, ALL, false)                                      \
-    X(ID, "$id", STRING, NONE, FROM_6, false)                                           \
-    X(DRAFT_4_ID, "id", STRING, NONE, ONLY_4, true)                                     \
-    X(ANCHOR, "$anchor", STRING, NONE, FROM_2019, true)                                 \
-    X(DYNAMIC_ANCHOR, "$dynamicAnchor", STRING, NONE, FROM_2020, true)                  \
-    X(COMMENT, "$comment", STRING, NONE, ALL, false)                                    \
-    X(TITLE, "title", STRING, NONE, ALL, false)                                         \
-    X(DESCRIPTION, "description", STRING, NONE, ALL, false)                             \
-    X(DEFAULT, "default", ANY, NONE, ALL, false)                                        \
-    X(EXAMPLES, "examples", ARRAY, NONE, ALL, false)                                    \
-    X(READ_ONLY, "readOnly", BOOLEAN, NONE, ALL, false)                                 \
-    X(WRITE_ONLY, "writeOnly", BOOLEAN, NONE, ALL, false)                               \
-    X(DEPRECATED, "deprecated", ANY, NONE, ALL, true)                                   \
-    X(CONTENT_ENCODING, "contentEncoding", STRING, NONE, ALL, true)                     \
-    X(CONTENT_MEDIA_TYPE, "contentMediaType", STRING, NONE, ALL, true)                  \
-    X(CONTENT_SCHEMA, "contentSchema", ANY, NONE, ALL, true)                            \
-    X(RECURSIVE_ANCHOR, "$recursiveAnchor", ANY, NONE, FROM_2019, true)                 \
-    X(VOCABULARY, "$vocabulary", ANY, NONE, FROM_2019, true)
+#define KEYWORD_TABLE(X)                                                          \
+    X(REF, "$ref", REFERENCE, ALL, ALL)                                           \
+    X(DYNAMIC_REF, "$dynamicRef", DYNAMIC, ALL, FROM_2019)                        \
+    X(RECURSIVE_REF, "$recursiveRef", DYNAMIC, ALL, FROM_2019)                    \
+    X(TYPE, "type", TYPES, ALL, ALL)                                              \
+    X(CONST, "const", ANY, ALL, ALL)                                              \
+    X(ENUM, "enum", ENUM, ALL, ALL)                                               \
+    X(MINIMUM, "minimum", NUMBER, NUMBER, ALL)                                    \
+    X(EXCLUSIVE_MINIMUM, "exclusiveMinimum", EXCLUSIVE, NUMBER, ALL)              \
+    X(MAXIMUM, "maximum", NUMBER, NUMBER, ALL)                                    \
+    X(EXCLUSIVE_MAXIMUM, "exclusiveMaximum", EXCLUSIVE, NUMBER, ALL)              \
+    X(MULTIPLE_OF, "multipleOf", DIVISOR, NUMBER, ALL)                            \
+    X(MIN_LENGTH, "minLength", COUNT, STRING, ALL)                                \
+    X(MAX_LENGTH, "maxLength", COUNT, STRING, ALL)                                \
+    X(PATTERN, "pattern", PATTERN, STRING, ALL)                                   \
+    X(FORMAT, "format", FORMAT, STRING, ALL)                                      \
+    X(MIN_ITEMS, "minItems", COUNT, ARRAY, ALL)                                   \
+    X(MAX_ITEMS, "maxItems", COUNT, ARRAY, ALL)                                   \
+    X(PREFIX_ITEMS, "prefixItems", SCHEMA_LIST, ARRAY, FROM_2020)                 \
+    X(ITEMS, "items", SCHEMA_OR_LIST, ARRAY, ALL)                                 \
+    X(ADDITIONAL_ITEMS, "additionalItems", SCHEMA, ARRAY, UNTIL_2019)             \
+    X(CONTAINS, "contains", SCHEMA, ARRAY, ALL)                                   \
+    X(MIN_CONTAINS, "minContains", COUNT, NONE, FROM_2019)                        \
+    X(MAX_CONTAINS, "maxContains", COUNT, NONE, FROM_2019)                        \
+    X(UNIQUE_ITEMS, "uniqueItems", BOOLEAN, ARRAY, ALL)                           \
+    X(PROPERTIES, "properties", SCHEMA_MAP, OBJECT, ALL)                          \
+    X(PATTERN_PROPERTIES, "patternProperties", PATTERN_MAP, OBJECT, ALL)          \
+    X(ADDITIONAL_PROPERTIES, "additionalProperties", SCHEMA, OBJECT, ALL)         \
+    X(PROPERTY_NAMES, "propertyNames", SCHEMA, OBJECT, ALL)                       \
+    X(REQUIRED, "required", NAMES, OBJECT, ALL)                                   \
+    X(MIN_PROPERTIES, "minProperties", COUNT, OBJECT, ALL)                        \
+    X(MAX_PROPERTIES, "maxProperties", COUNT, OBJECT, ALL)                        \
+    X(DEPENDENCIES, "dependencies", DEPENDENCIES, OBJECT, ALL)                    \
+    X(DEPENDENT_REQUIRED, "dependentRequired", DEPENDENCIES, OBJECT, FROM_2019)   \
+    X(DEPENDENT_SCHEMAS, "dependentSchemas", SCHEMA_MAP, OBJECT, FROM_2019)       \
+    X(ALL_OF, "allOf", SCHEMA_LIST, ALL, ALL)                                     \
+    X(ANY_OF, "anyOf", SCHEMA_LIST, ALL, ALL)                                     \
+    X(ONE_OF, "oneOf", SCHEMA_LIST, ALL, ALL)                                     \
+    X(NOT, "not", SCHEMA, ALL, ALL)                                               \
+    X(IF, "if", SCHEMA, ALL, ALL)                                                 \
+    X(THEN, "then", SCHEMA, NONE, ALL)                                            \
+    X(ELSE, "else", SCHEMA, NONE, ALL)                                            \
+    X(UNEVALUATED_ITEMS, "unevaluatedItems", SCHEMA, ARRAY, FROM_2019)            \
+    X(UNEVALUATED_PROPERTIES, "unevaluatedProperties", SCHEMA, OBJECT, FROM_2019) \
+    X(DEFINITIONS, "definitions", SCHEMA_MAP, NONE, ALL)                          \
+    X(DEFS, "$defs", SCHEMA_MAP, NONE, ALL)                                       \
+    X(SCHEMA, "$schema", STRING, NONE, ALL)                                       \
+    X(ID, "$id", STRING, NONE, FROM_6)                                            \
+    X(DRAFT_4_ID, "id", STRING, NONE, ONLY_4)                                     \
+    X(ANCHOR, "$anchor", STRING, NONE, FROM_2019)                                 \
+    X(DYNAMIC_ANCHOR, "$dynamicAnchor", STRING, NONE, FROM_2020)                  \
+    X(COMMENT, "$comment", STRING, NONE, ALL)                                     \
+    X(TITLE, "title", STRING, NONE, ALL)                                          \
+    X(DESCRIPTION, "description", STRING, NONE, ALL)                              \
+    X(DEFAULT, "default", ANY, NONE, ALL)                                         \
+    X(EXAMPLES, "examples", ARRAY, NONE, ALL)                                     \
+    X(READ_ONLY, "readOnly", BOOLEAN, NONE, ALL)                                  \
+    X(WRITE_ONLY, "writeOnly", BOOLEAN, NONE, ALL)                                \
+    X(DEPRECATED, "deprecated", ANY, NONE, ALL)                                   \
+    X(CONTENT_ENCODING, "contentEncoding", STRING, NONE, ALL)                     \
+    X(CONTENT_MEDIA_TYPE, "contentMediaType", STRING, NONE, ALL)                  \
+    X(CONTENT_SCHEMA, "contentSchema", ANY, NONE, ALL)                            \
+    X(RECURSIVE_ANCHOR, "$recursiveAnchor", ANY, NONE, FROM_2019)                 \
+    X(VOCABULARY, "$vocabulary", ANY, NONE, FROM_2019)
 
 #define KEYWORD_IDENTIFIER(identifier, ...) KEYWORD_##identifier,
 enum keyword { KEYWORD_TABLE(KEYWORD_IDENTIFIER) KEYWORDS_COUNT };
@@ -131,7 +131,6 @@ struct keyword_info {
     enum shape shape;
     uint32_t types; /* types of the values that the keyword constrains */
     uint32_t drafts;
-    bool is_extended; /* see schema_is_extended() */
 };
 
 extern const struct keyword_info keyword_table[KEYWORDS_COUNT];

@@ -85,7 +85,6 @@ static void declare_id(struct compiler *compiler, struct subschema *subschema, s
     const struct rk_bytes anchor = uri_take_fragment(&id);
     const bool is_root = subschema == subschema->outer->resource;
 
-    compiler->schema->is_extended |= !is_root;
     if (!is_root && subschema->scope->draft <= DRAFT_7 &&
         string_of(subschema, KEYWORD_REF) != NULL) {
         return;
@@ -110,7 +109,6 @@ bool reference_declare(struct compiler *compiler, struct subschema *subschema)
     if (dialect != NULL) {
         const enum draft draft = draft_find(dialect->text);
         declare_draft(compiler, subschema, draft);
-        compiler->schema->is_extended |= draft != DRAFT_7;
         if (draft == DRAFT_UNKNOWN && !compiler_warn(compiler, dialect, IGNORED_DIALECT)) {
             return false;
         }
@@ -252,8 +250,6 @@ static bool find_target(struct lookup *lookup, struct subschema **ret)
     }
     const struct rk_bytes fragment = rk_buf_bytes(&lookup->decoded);
     const bool is_anchor = fragment.size > 0 && fragment.data[0] != '/';
-    lookup->compiler->schema->is_extended |=
-        is_anchor || !rk_bytes_has_prefix(lookup->reference->text, rk_bytes_of("#"));
     return (is_anchor ? find_name(lookup, resource, fragment, ret)
                       : find_pointer(lookup, resource, fragment, ret)) &&
            (*ret != NULL || !lookup->is_final || fail(lookup, "does not point to a subschema", ""));

@@ -21,11 +21,6 @@ void schema_free(struct schema *schema)
     rk_heap_free(schema);
 }
 
-bool schema_is_extended(const struct schema *schema)
-{
-    return schema->is_extended;
-}
-
 size_t schema_size(const struct schema *schema)
 {
     size_t size = sizeof(*schema) + schema->arena.size + schema->patterns_size;

@@ -40,8 +40,6 @@ RK_MUST_USE enum rk_status schema_compile(struct rk_bytes text,
                                           struct schema_violation *violation);
 void schema_free(struct schema *schema); /* accepts NULL */
 
-/* Whether the schema uses anything that nodes below feature level 9 cannot compile. */
-bool schema_is_extended(const struct schema *schema);
 /* The memory that the schema uses, in bytes. */
 size_t schema_size(const struct schema *schema);
 

@@ -334,7 +334,7 @@ static void begin_to_wait(struct call *call, struct http_exchange *exchange, enu
 {
     switch (action) {
     case API_PROPOSE:
-        if (call->api.queueing != API_QUEUE_NONE && gateway_queue_begin(call)) {
+        if (call->api.is_queued && gateway_queue_begin(call)) {
             return;
         }
         if (!call->api.waits_after_write || gateway_heartbeat_admit(call)) {
@@ -356,9 +356,6 @@ static void begin_to_wait(struct call *call, struct http_exchange *exchange, enu
             submit_wait(call, exchange);
         } else {
             gateway_submit_as(call, CLIENT_READ);
-            if (call->api.queueing == API_QUEUE_TRY_FIRST && call->give_up == NULL) {
-                http_exchange_watch_hangup(exchange); /* for gateway_queue_begin() */
-            }
         }
         return;
     case API_RESPOND:
@@ -459,9 +456,7 @@ static void on_complete(void *context, struct http_exchange *exchange, void *com
         http_exchange_suspend(exchange);
         return;
     }
-    if (((call->waiter != NULL || call->api.queueing != API_QUEUE_NONE) &&
-         gateway_queue_complete(call)) ||
-        gateway_retry(call)) {
+    if ((call->waiter != NULL && gateway_queue_complete(call)) || gateway_retry(call)) {
         return;
     }
     if (call->api.waits_after_write) {

@@ -197,7 +197,7 @@ bool gateway_heartbeat_admit(struct call *call);
 /* Handles each completion. Returns false if it is time to respond. */
 bool gateway_heartbeat_wait(struct call *call);
 
-/* gateway_queue.c, for calls with api.queueing or a waiter. The first three return true if they have taken over. */
+/* gateway_queue.c, for calls with api.is_queued or a waiter. The first three return true if they have taken over. */
 /* Call it before the frame is proposed. */
 bool gateway_queue_begin(struct call *call);
 bool gateway_queue_complete(struct call *call);

@@ -7,7 +7,6 @@
 
 #include "api/kv/kv_queue.h"
 #include "base/clock.h"
-#include "base/feature_levels.h"
 #include "base/heap.h"
 #include "base/min.h"
 #include "base/net/http_status.h"
@@ -23,7 +22,6 @@ enum {
 };
 
 enum queue_step {
-    STEP_TRY, /* an ordinary acquire, which needs no feature level */
     STEP_JOIN,
     STEP_WAIT,
     STEP_WRITE, /* the session holds the lock, and an ordinary acquire stores the body */
@@ -265,16 +263,15 @@ static bool is_taken(const struct client_request *request)
            (request->result.reason == SM_LOCK_HELD || request->result.reason == SM_LOCK_DELAYED);
 }
 
-static bool acquire_complete(struct call *call)
+static bool write_complete(struct call *call)
 {
     struct client_request *request = &call->request;
-    const bool is_write = call->waiter->step == STEP_WRITE;
 
-    if (is_write && request->kind == CLIENT_READ && has_hung_up(call)) {
+    if (request->kind == CLIENT_READ && has_hung_up(call)) {
         leave(call);
-    } else if (is_write && may_repeat(call)) {
+    } else if (may_repeat(call)) {
         write_body(call);
-    } else if (is_write && (request->status == RK_UNKNOWN || request->status == RK_NO_LEADER)) {
+    } else if (request->status == RK_UNKNOWN || request->status == RK_NO_LEADER) {
         interrupt(call, request->status);
     } else if (request->kind != CLIENT_WRITE || !is_taken(request)) {
         return false;
@@ -305,11 +302,6 @@ static void join_complete(struct call *call)
         (is_over(call) ? leave : join)(call);
     } else if (status == RK_UNKNOWN || status == RK_NO_LEADER) {
         interrupt(call, status);
-    } else if (status == RK_BEHIND && call->loop->view.feature_level < SM_QUEUES_LEVEL &&
-               !waiter->may_have_place) {
-        kv_queue_set_unavailable(&call->api, "?queue is ignored until all members are reachable "
-                                             "and support feature level 14");
-        finish_false(call, call->loop->view.last_applied);
     } else if (is_taken(&call->request) || status == RK_RESTORING ||
                (status == RK_BUSY && waiter->may_have_place)) {
         await(call, call->loop->view.last_applied, PAUSE_MS);
@@ -347,17 +339,8 @@ static void leave_complete(struct call *call)
 
 bool gateway_queue_complete(struct call *call)
 {
-    const bool is_acquire =
-        call->waiter == NULL || call->waiter->step == STEP_TRY || call->waiter->step == STEP_WRITE;
-
-    if (is_acquire && call->request.kind == CLIENT_WRITE && call->request.status == RK_OK) {
-        kv_queue_adapt(&call->api, &call->request.result);
-    }
-    if (call->waiter == NULL) {
-        return false;
-    }
-    if (is_acquire) {
-        return acquire_complete(call);
+    if (call->waiter->step == STEP_WRITE) {
+        return write_complete(call);
     }
     if (call->waiter->step == STEP_JOIN) {
         join_complete(call);
@@ -391,9 +374,6 @@ static void waiter_new(struct call *call)
 
 bool gateway_queue_begin(struct call *call)
 {
-    if (call->api.queueing == API_QUEUE_UNAVAILABLE) {
-        return false;
-    }
     if (call->job != NULL) { /* its deadline would pass during the wait */
         gateway_job_end(call);
     }
@@ -405,7 +385,7 @@ bool gateway_queue_begin(struct call *call)
         give_up(call, call->loop->view.last_applied);
         return true;
     }
-    if (call->waiter->step == STEP_WRITE || call->api.queueing == API_QUEUE_TRY_FIRST) {
+    if (call->waiter->step == STEP_WRITE) {
         return false;
     }
     join(call);

@@ -26,13 +26,12 @@ void gateway_request_reset(struct call *call, struct http_exchange *exchange)
     sm_result_init(&call->request.result);
 }
 
-/* A member is too old for the command, or a session cannot be tied to a check. */
+/* A session cannot be tied to a check. */
 static bool may_fall_back(const struct client_request *request)
 {
-    return request->status == RK_BEHIND ||
-           (request->kind == CLIENT_WRITE && request->status == RK_OK &&
-            (request->result.reason == SM_CHECK_UNKNOWN ||
-             request->result.reason == SM_TOO_MANY_SESSIONS));
+    return request->kind == CLIENT_WRITE && request->status == RK_OK &&
+           (request->result.reason == SM_CHECK_UNKNOWN ||
+            request->result.reason == SM_TOO_MANY_SESSIONS);
 }
 
 static void submit_fallback(struct call *call, struct http_exchange *exchange)

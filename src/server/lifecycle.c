@@ -66,8 +66,7 @@ enum {
 struct lifecycle {
     struct options *options;
     struct data_dir *dir;
-    char *new_cluster_path; /* the node borrows it, like the next */
-    char *cluster_exists_path;
+    char *cluster_exists_path; /* the node borrows it */
     struct log_store *store;
     struct high_water *water;
     struct snap_store *snaps;
@@ -190,8 +189,6 @@ static uint32_t slots_of_loops(const struct options *options)
 
 static enum rk_status open_node(struct lifecycle *life)
 {
-    life->new_cluster_path =
-        life->dir != NULL ? rk_heap_text(data_dir_path(life->dir, "new-cluster")) : NULL;
     life->cluster_exists_path =
         life->dir != NULL ? rk_heap_text(data_dir_path(life->dir, "cluster-exists")) : NULL;
     const struct node_start_options start = {
@@ -200,7 +197,6 @@ static enum rk_status open_node(struct lifecycle *life)
         .water = life->water,
         .snaps = life->snaps,
         .dir = life->dir,
-        .new_cluster_path = life->new_cluster_path,
         .cluster_exists_path = life->cluster_exists_path,
         .board = life->board,
         .peer_connections_max = life->descriptors.peers_max,
@@ -373,7 +369,6 @@ static void stop_all(struct lifecycle *life)
     dns_source_free(life->dns_source);
     dns_source_free(life->dns_token_source);
     node_free(life->node);
-    rk_heap_free(life->new_cluster_path);
     rk_heap_free(life->cluster_exists_path);
     root_board_free(life->board);
     snap_store_close(life->snaps);

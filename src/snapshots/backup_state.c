@@ -48,17 +48,13 @@ static void command_apply(struct building *building, const struct sm_command *co
 /* A new cluster keeps the key history, unless the backup has its own setting. */
 static void cluster_begin(struct building *building, uint32_t level)
 {
-    if (level > RK_FEATURE_LEVEL_FIRST) {
-        command_apply(building, &(struct sm_command){.type = SM_COMMAND_FEATURE_LEVEL,
-                                                     .feature_level.level = level});
-    }
-    if (level >= SM_VERSIONS_LEVEL) {
-        command_apply(building,
-                      &(struct sm_command){.type = SM_COMMAND_VERSIONS_CONFIG,
-                                           .versions_config = {.fields = SM_VERSIONS_FIELD_ENABLED,
-                                                               .is_enabled = true,
-                                                               .wall_ms = rk_wall_ms()}});
-    }
+    command_apply(building, &(struct sm_command){.type = SM_COMMAND_FEATURE_LEVEL,
+                                                 .feature_level.level = level});
+    command_apply(building,
+                  &(struct sm_command){.type = SM_COMMAND_VERSIONS_CONFIG,
+                                       .versions_config = {.fields = SM_VERSIONS_FIELD_ENABLED,
+                                                           .is_enabled = true,
+                                                           .wall_ms = rk_wall_ms()}});
 }
 
 static void records_apply(struct building *building, const struct backup_source *source,
@@ -91,11 +87,10 @@ enum rk_status backup_state_build(const struct backup_source *source, struct raf
 
     *ret_why = "its records are invalid, or it has changed while it was read";
     sm_restart_at(building.sm, &building.place);
-    cluster_begin(&building, (uint32_t)rk_max_u64(source->feature_level, summary->feature_level));
-    /* The other types of this command differ only in the feature level that they demand of the members. */
+    cluster_begin(&building, (uint32_t)rk_max_u64(RK_FEATURE_LEVEL_MIN, summary->feature_level));
     command_apply(&building, &(struct sm_command){.type = source->drops_tokens
-                                                              ? SM_COMMAND_RESTORE_BEGIN_KEEP_TOKENS
-                                                              : SM_COMMAND_RESTORE_BEGIN,
+                                                              ? SM_COMMAND_RESTORE_BEGIN_N_KEEP
+                                                              : SM_COMMAND_RESTORE_BEGIN_N,
                                                   .restore = {.id = RESTORE_ID,
                                                               .number = summary->restored_count,
                                                               .digest = summary->restored_digest}});

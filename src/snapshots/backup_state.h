@@ -13,7 +13,6 @@ struct backup_source {
     snap_read *read;
     void *context;
     struct backup_summary summary; /* from backup_verify() */
-    uint32_t feature_level;        /* of the new cluster, if that is above the backup's */
     bool drops_tokens;             /* leaves out all ACL objects except the secret prefixes */
 };
 

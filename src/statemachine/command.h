@@ -268,7 +268,7 @@ void sm_expire_key_append(const struct sm_expire_key *item, struct rk_buf *buf);
 /* Consumes one key from *rest. Returns false at the end. */
 bool sm_expire_key_next(struct rk_bytes *rest, struct sm_expire_key *ret);
 
-/* Raises the cluster's feature level to at least `level` (feature.h). */
+/* Raises the cluster's feature level to at least `level` (base/feature_levels.h). */
 struct sm_command_feature_level {
     uint32_t level; /* not 0 */
 };
@@ -373,7 +373,7 @@ enum { SM_GUARDED_FIXED_SIZE = 20, SM_GUARDED_OPTION_STRICT = 2 };
 struct sm_command_guarded {
     struct rk_uuid accessor;
     bool allows_by_default;
-    bool is_strict;          /* see struct acl_rights; needs SM_GUARDED_STRICT_LEVEL */
+    bool is_strict;          /* see struct acl_rights */
     struct rk_bytes command; /* encoded; or empty, if the caller appends it */
 };
 
@@ -401,8 +401,7 @@ void sm_author_encode(const struct sm_author *author, struct rk_buf *buf);
 /* Decodes the start of `bytes`, into which *ret points. Errors: RK_CORRUPT. */
 RK_MUST_USE enum rk_status sm_author_decode(struct rk_bytes bytes, struct sm_author *ret);
 
-/* The outermost wrapper: ANNOTATED(GUARDED(ONCE(command))). It also works while history is disabled. It never raises
- * the cluster's feature level: below SM_VERSIONS_LEVEL the leader removes it. */
+/* The outermost wrapper: ANNOTATED(GUARDED(ONCE(command))). It also works while history is disabled.  */
 struct sm_command_annotated {
     struct sm_author author;
     uint64_t wall_ms;           /* Unix time at the node that received the request */

@@ -21,12 +21,10 @@ enum sm_key_effect { SM_KEYS_UNTOUCHED = 1, SM_KEYS_DELETED, SM_KEYS_STORED };
 
 /* A released command must not change, because every member applies it again at each startup. */
 struct sm_command_kind {
-    const char *name;      /* shown by `raftkv inspect` */
-    uint8_t feature_level; /* the level needed to decode it (feature.h) */
-    uint16_t options;      /* the option bits allowed in its header */
-    bool may_be_once;      /* may be wrapped in SM_COMMAND_ONCE */
-    uint8_t fallback;      /* an older type with the same encoding, for mixed versions; 0: none */
-    uint8_t cause;         /* the enum sm_cause of its events */
+    const char *name; /* shown by `raftkv inspect` */
+    uint16_t options; /* the option bits allowed in its header */
+    bool may_be_once; /* may be wrapped in SM_COMMAND_ONCE */
+    uint8_t cause;    /* the enum sm_cause of its events */
 
     /* Appends the whole command, including the header. */
     void (*encode)(const struct sm_command *command, struct rk_buf *buf);
@@ -38,8 +36,6 @@ struct sm_command_kind {
                   struct sm_result *ret);
     /* Renders the command's fields into an open JSON object. */
     void (*show)(const struct sm_command *command, struct rk_json *json);
-    /* Optional: returns the level that these contents need. It counts only above feature_level. `bytes` may be malformed. */
-    uint32_t (*content_level)(struct rk_bytes bytes);
 
     /* Marks wrappers and the commands that only the cluster proposes, which have none of the members below. */
     bool is_internal;

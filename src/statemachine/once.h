@@ -1,6 +1,6 @@
 /* once.h -- how clients share the table of idempotency keys, by the rule in base/share.h.
  *
- * From SM_ONCE_CLIENT_LEVEL on, SM_COMMAND_ONCE names its client, which is stored with the key. The state machine applies
+ * From feature level 12 on, SM_COMMAND_ONCE names its client, which is stored with the key. The state machine applies
  * the rule, because only it can tell a new key from the repeat of a write that was still in flight.
  *
  * Thread: any, on a held root. */

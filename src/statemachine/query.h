@@ -82,7 +82,7 @@ struct sm_root {
     raft_index kv_index;        /* greatest index of any change to the map, deletions included */
     raft_index session_index;   /* index of the last change to the session table */
     raft_index tombstone_floor; /* highest index of a dropped tombstone; see sm.h */
-    uint32_t feature_level;     /* the cluster's level: feature.h */
+    uint32_t feature_level;     /* the cluster's level: base/feature_levels.h */
     raft_index restored_index;  /* index of the last restore since startup, or 0 */
     raft_index acl_index;       /* index of the last ACL change; 0 before ACL bootstrap */
     uint64_t lineage;           /* changes when the in-memory state machine is replaced */

@@ -4,11 +4,10 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "base/feature_levels.h"
 #include "base/heap.h"
 #include "statemachine/apps/incarnation.h"
 #include "statemachine/command_kind.h"
-#include "statemachine/feature.h"
+#include "statemachine/levels.h"
 #include "statemachine/schemas.h"
 #include "statemachine/sm_internal.h"
 #include "statemachine/txn.h"
@@ -82,7 +81,7 @@ struct sm *sm_new(void)
     sm->registry.on_instance_left = instance_left;
     sm->registry.owner = sm;
     sm->answer_cost_max = SM_TXN_COST_MAX;
-    sm->feature_level = RK_FEATURE_LEVEL_FIRST;
+    sm->feature_level = SM_FIRST_LEVEL;
     sm->is_changed = true;
     return sm;
 }

@@ -98,7 +98,7 @@ struct sm_root sm_publish_pinned(struct sm *sm);
  * are newer than it: each write copies kilobytes of them, which would otherwise pile up. */
 bool sm_reclaim_unpinned(struct sm *sm, uint64_t oldest_version, uint32_t budget);
 
-/* Returns the cluster's applied feature level (feature.h), which never decreases. */
+/* Returns the cluster's applied feature level (base/feature_levels.h), which never decreases. */
 uint32_t sm_feature_level(const struct sm *sm);
 
 /* Returns sm_digest() of the current state, including unpublished changes. */

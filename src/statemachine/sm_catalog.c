@@ -3,6 +3,7 @@
 
 #include "base/assert.h"
 #include "statemachine/catalog.h"
+#include "statemachine/levels.h"
 #include "statemachine/sm_internal.h"
 
 /* A session that is tied to its node's check stands in `checked` as the node's name, a 0, its id. */
@@ -105,10 +106,6 @@ bool sm_tied_next(const struct sm *sm, struct rk_bytes after, struct rk_bytes *r
     return true;
 }
 
-/* sm_lock_count() includes locks that a recursive delete removed, unless the replica has loaded a snapshot since.
- * Replicas could therefore end different sessions. Older log entries must still be replayed with that count. */
-enum { EXACT_LOCK_COUNT_LEVEL = 6 };
-
 /* So many that their ends are one entry and one turn, as with those whose time is over. */
 void sm_catalog_end_tied(struct sm *sm, const struct sm_place *place, struct rk_bytes node)
 {
@@ -133,7 +130,9 @@ void sm_catalog_end_tied(struct sm *sm, const struct sm_place *place, struct rk_
         const uint64_t estimate = sm_lock_count(sm, &id);
         const uint64_t locks_before = omap_total(sm->locks.root).count;
         sm_session_end(sm, place, &id);
-        locks += sm->feature_level >= EXACT_LOCK_COUNT_LEVEL
+        /* sm_lock_count() includes locks that a recursive delete removed, unless the replica has loaded a snapshot since.
+ * Replicas could therefore end different sessions. Older log entries must still be replayed with that count. */
+        locks += sm_rules_at(sm->feature_level).counts_locks_exactly
                      ? locks_before - omap_total(sm->locks.root).count
                      : estimate;
     }

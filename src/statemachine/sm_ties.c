@@ -1,7 +1,7 @@
 /* sm_ties.c -- ends sessions when a check that they depend on becomes critical or is removed, or when
  * their node is deregistered. sm_catalog.c handles the serfHealth checks of members. */
-#include "base/feature_levels.h"
 #include "registry/check.h"
+#include "statemachine/levels.h"
 #include "statemachine/sm_internal.h"
 
 _Static_assert((int)SESSION_HOST_SIZE_MAX == (int)REGISTRY_NAME_SIZE_MAX,
@@ -241,7 +241,7 @@ void sm_ties_end_lost(struct sm *sm, const struct sm_place *place)
     struct endings endings = endings_begin(sm);
     while (take_first(sm, (struct rk_bytes){.data = &lost, .size = 1}, &tie)) {
         const struct rk_uuid id = session_of(tie);
-        if (sm->feature_level < POSTPONING_LEVEL) {
+        if (!sm_rules_at(sm->feature_level).postpones_sessions) {
             endings = endings_begin(sm); /* older versions end all of these sessions at once */
         }
         end_or_postpone(sm, place, &id, &endings);

@@ -2,8 +2,7 @@
 
 #include <string.h>
 
-#include "base/feature_levels.h"
-#include "statemachine/feature.h"
+#include "statemachine/levels.h"
 #include "statemachine/versions/rows.h"
 
 static uint64_t digest_step(uint64_t digest, uint64_t value)
@@ -34,9 +33,8 @@ uint64_t sm_digest_of(const struct omap_total totals[SM_IMAGE_TABLE_TYPE_MAX + 1
                                          .value = {.data = state, .size = sizeof(state)}}));
     }
     /* Omit the first level, so that the digest matches versions that predate feature levels. */
-    return numbers->feature_level > RK_FEATURE_LEVEL_FIRST
-               ? digest_step(digest, numbers->feature_level)
-               : digest;
+    return numbers->feature_level > SM_FIRST_LEVEL ? digest_step(digest, numbers->feature_level)
+                                                   : digest;
 }
 
 void sm_table_totals(const struct sm_root *root, struct omap_total ret[SM_IMAGE_TABLE_TYPE_MAX + 1])

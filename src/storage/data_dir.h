@@ -2,7 +2,6 @@
  *
  *    raft.db       SQLite: log, hard state, identity
  *    ballast       reserved space, released to recover from a full disk
- *    new-cluster   exists until a new cluster has enabled key history
  *    cluster-exists  the node learned that its cluster exists before it had a log
  *    rebuilt-from  names the backup from which the directory was built
  *    snapshots/    snapshot files

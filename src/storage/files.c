@@ -67,11 +67,8 @@ bool files_exists(const char *path)
     return access(path, F_OK) == 0;
 }
 
-bool files_set_marker(const char *path, bool exists)
+bool files_set_marker(const char *path)
 {
-    if (!exists) {
-        return unlink(path) == 0 || errno == ENOENT;
-    }
     const int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
     return fd >= 0 && close(fd) == 0 && files_sync_directory_of(path);
 }

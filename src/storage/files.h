@@ -32,8 +32,8 @@ RK_MUST_USE enum rk_status files_copy(const char *from, const char *to);
 
 bool files_exists(const char *path);
 
-/* Durably creates an empty file, or removes it without a sync. On false, errno is set. */
-RK_MUST_USE bool files_set_marker(const char *path, bool exists);
+/* Durably creates an empty file. On false, errno is set. */
+RK_MUST_USE bool files_set_marker(const char *path);
 
 /* Syncs the parent directory of `path`, which makes a creation or rename durable. On false, errno is set. */
 RK_MUST_USE bool files_sync_directory_of(const char *path);

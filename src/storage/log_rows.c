@@ -7,8 +7,6 @@
 
 enum statement {
     STATEMENT_INSERT,
-    STATEMENT_INSERT_4,
-    STATEMENT_INSERT_16,
     STATEMENT_SELECT,
     STATEMENT_COPY_START,
     STATEMENT_DELETE,
@@ -16,17 +14,8 @@ enum statement {
     STATEMENT_SIZES,
 };
 
-/* With the default conflict clause, SQLite would copy each page that a multi-row statement changes, in order to undo
- * a partial failure. Here, any failure ends the store. */
-#define INSERT_MANY "INSERT OR FAIL INTO log(idx, frame) VALUES"
-
 static const char *const statement_sql[LOG_ROWS_STATEMENTS_COUNT] = {
     [STATEMENT_INSERT] = "INSERT INTO log(idx, frame) VALUES(?1, ?2)",
-    [STATEMENT_INSERT_4] = INSERT_MANY "(?1, ?2), (?3, ?4), (?5, ?6), (?7, ?8)",
-    [STATEMENT_INSERT_16] =
-        INSERT_MANY "(?1, ?2), (?3, ?4), (?5, ?6), (?7, ?8), (?9, ?10), (?11, ?12), (?13, ?14),"
-                    "(?15, ?16), (?17, ?18), (?19, ?20), (?21, ?22), (?23, ?24), (?25, ?26),"
-                    "(?27, ?28), (?29, ?30), (?31, ?32)",
     [STATEMENT_SELECT] = "SELECT idx, frame FROM log WHERE idx >= ?1 ORDER BY idx",
     /* A corrupt row can repeat the entries of the previous row, which then already has this key. */
     [STATEMENT_COPY_START] = "INSERT OR IGNORE INTO log(idx, frame) VALUES(?1, ?2)",
@@ -59,29 +48,6 @@ static void bind_row(sqlite3_stmt *statement, int position, raft_index key, stru
     const int code =
         sqlite3_bind_blob64(statement, position + 1, frames.data, frames.size, SQLITE_STATIC);
     RK_ASSERT(code == SQLITE_OK);
-}
-
-/* A statement with many rows finds their place in the table only once. */
-static int insert_separately(struct log_rows *rows, uint32_t count)
-{
-    static const struct {
-        enum statement insert;
-        uint32_t rows_count;
-    } sizes[] = {{STATEMENT_INSERT_16, 16}, {STATEMENT_INSERT_4, 4}, {STATEMENT_INSERT, 1}};
-    uint32_t done = 0;
-    int code = SQLITE_OK;
-
-    for (uint32_t i = 0; i < RK_COUNT_OF(sizes); i++) {
-        sqlite3_stmt *statement = rows->statements[sizes[i].insert];
-        while (code == SQLITE_OK && count - done >= sizes[i].rows_count) {
-            for (uint32_t row = 0; row < sizes[i].rows_count; row++) {
-                const struct raft_entry *entry = rows->waiting[done++];
-                bind_row(statement, 1 + 2 * (int)row, entry->id.index, entry->frame);
-            }
-            code = log_db_run(statement);
-        }
-    }
-    return code;
 }
 
 static int row_write(struct log_rows *rows, enum statement statement, raft_index key,
@@ -118,9 +84,7 @@ int log_rows_flush(struct log_rows *rows)
 
     rows->waiting_count = 0;
     rows->waiting_size = 0;
-    RK_ASSERT(rows->is_packing || rows->key.number == 0);
-    return rows->is_packing && count > 0 ? insert_packed(rows, count)
-                                         : insert_separately(rows, count);
+    return count > 0 ? insert_packed(rows, count) : SQLITE_OK;
 }
 
 int log_rows_append(struct log_rows *rows, const struct raft_entry *entry)

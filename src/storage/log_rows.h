@@ -1,7 +1,8 @@
 /* log_rows.h -- stores log entries in the `log` table of raft.db, for log_store_sqlite.c.
  *
  * A row holds the frames of consecutive entries, and its key is the index of the last one. In database format 2, each
- * row has one entry. Format 3 packs the entries of a transaction into few rows, because SQLite's cost of inserting and
+ * row has one entry. The first write converts it to format 3, which
+ * packs the entries of a transaction into few rows, because SQLite's cost of inserting and
  * deleting is mostly per row, and because it frees the overflow pages of a large row without writing them.
  *
  * In format 4, a row can be encrypted as a whole.
@@ -20,7 +21,7 @@
 enum {
     LOG_ROW_ENTRIES_MAX = 64,
     LOG_ROW_SIZE_MAX = 64 << 10, /* a larger entry has a row of its own */
-    LOG_ROWS_STATEMENTS_COUNT = 8,
+    LOG_ROWS_STATEMENTS_COUNT = 6,
 };
 
 struct log_rows {

@@ -88,9 +88,6 @@ struct log_store {
     bool is_compacting; /* a compaction has further steps to run */
     bool is_erasing;    /* see log_store_set_erasing() */
     uint64_t commit_us; /* commit duration of the last write; 0 if not measured */
-    /* The caller sets this to the cluster's feature level. The store's format stays readable for every version of
-     * RaftKV that could still join the cluster. */
-    uint32_t feature_level;
     /* Set by the caller. Unless it is 0, log_store_maintain() keeps no freed space for reuse, and returns up to this
      * much in each call. It needs as much free space to do so. */
     uint32_t shrink_bytes;

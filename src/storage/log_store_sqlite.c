@@ -21,8 +21,7 @@
 
 enum {
     WAL_FRAME_SIZE = LOG_DB_PAGE_SIZE + 24,
-    SHRINK_PAGES_MIN = 4096,   /* 16 MiB: less is not worth the writing */
-    PACKING_FEATURE_LEVEL = 7, /* versions that support less cannot read database format 3 */
+    SHRINK_PAGES_MIN = 4096, /* 16 MiB: less is not worth the writing */
 };
 
 _Static_assert(RK_NODE_NAME_SIZE_MAX < sizeof(((struct log_identity *)0)->node_name),
@@ -144,8 +143,7 @@ static enum rk_status sqlite_write(struct log_store *store, const struct raft_wr
     struct log_store_sqlite *self = sqlite_of(store);
     int code = log_db_run(self->statements[STATEMENT_BEGIN]);
 
-    if (code == SQLITE_OK && !self->rows.is_packing &&
-        store->feature_level >= PACKING_FEATURE_LEVEL) {
+    if (code == SQLITE_OK && !self->rows.is_packing) {
         code = log_db_set_format(self->db, LOG_DB_PACKED);
         self->rows.is_packing = true;
     }

@@ -32,8 +32,6 @@ void acl_binding_rule_render(struct rk_json *json, const struct acl_item *rule);
 bool acl_method_config(const struct acl_item *method, struct auth_config *ret, struct rk_buf *why);
 
 bool acl_method_has_type(const struct acl_item *method, const char *type);
-/* See auth_config_level(). */
-uint32_t acl_method_level(const struct acl_item *method);
 
 enum acl_bind_type acl_bind_type_of(const struct acl_item *rule);
 /* auth_bind_name_write() for a rule. It also fails if the name is not valid for the rule's type. */

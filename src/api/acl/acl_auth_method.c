@@ -192,14 +192,6 @@ bool acl_method_config(const struct acl_item *method, struct auth_config *ret, s
     return auth_config_read(&object, ret, why);
 }
 
-uint32_t acl_method_level(const struct acl_item *method)
-{
-    struct rk_json_value object;
-
-    return jose_object_read(method->fields[ACL_METHOD_CONFIG], &object) ? auth_config_level(&object)
-                                                                        : 0;
-}
-
 static void config_render(struct rk_json *json, const struct rk_json_value *config,
                           bool with_secret)
 {

@@ -12,7 +12,6 @@
 #include "api/propose.h"
 #include "api/router.h"
 #include "base/clock.h"
-#include "base/feature_levels.h"
 #include "base/heap.h"
 
 /* The response without its indexes. It is rendered in advance because only the receiving node knows the
@@ -97,26 +96,8 @@ static enum api_action form_propose(struct acl_form *form, enum sm_command_type 
     return action;
 }
 
-/* Chooses the oldest command that suffices, so that ordinary writes do not raise the feature level. */
-static enum sm_command_type put_type(const struct sm_root *root, const struct acl_item *item)
-{
-    /* An older member would enforce these rules, but omit them from its responses and drop them in an update. */
-    if ((item->table == ACL_TOKENS || item->table == ACL_ROLES) &&
-        acl_identities_have_fixed_rules(item->fields[ACL_IDENTITIES])) {
-        return SM_COMMAND_ACL_PUT_9;
-    }
-    const uint32_t method_level = item->table == ACL_METHODS ? acl_method_level(item) : 0;
-    if (item->fields[ACL_TOKEN_SECRET].size > 0 || method_level > 0) {
-        return method_level == 10 ? SM_COMMAND_ACL_PUT_10 : SM_COMMAND_ACL_PUT_9;
-    }
-    if (!acl_is_basic(item)) {
-        return SM_COMMAND_ACL_PUT;
-    }
-    const bool needs_room = item->table == ACL_TOKENS && item->create_index == 0 &&
-                            acl_count(root->registry.rows, ACL_TOKENS) >= ACL_BASIC_TOKENS_MAX;
-    return needs_room || root->feature_level >= ACL_EXTENDED_LEVEL ? SM_COMMAND_ACL_PUT_BASIC
-                                                                   : SM_COMMAND_ACL_SET;
-}
+/* Several types store an ACL object. This is the only one that can carry a readable secret. */
+static const enum sm_command_type put_type = SM_COMMAND_ACL_PUT_9;
 
 enum api_action acl_propose_unguarded(struct api_call *call, const struct acl_item *item)
 {
@@ -124,7 +105,7 @@ enum api_action acl_propose_unguarded(struct api_call *call, const struct acl_it
 
     rk_buf_init(&record, ACL_RECORD_SIZE_MAX);
     acl_record_write(item, &record);
-    const struct sm_command command = {.type = put_type(call->root, item),
+    const struct sm_command command = {.type = put_type,
                                        .acl = {.table = item->table,
                                                .id = item->id,
                                                .index = item->create_index,
@@ -254,7 +235,7 @@ static enum api_action put_begin(struct api_call *call, const struct node_view *
             readable_secrets_apply(&form);
         }
         acl_form_seal(&form);
-        action = form_propose(&form, put_type(call->access->root, &form.item), form_render);
+        action = form_propose(&form, put_type, form_render);
     }
     acl_form_done(&form);
     return action;
@@ -346,7 +327,7 @@ static void respond_refused(const struct api_call *call, const struct sm_result 
         answer_text(response, 500, conflict_text(call));
     } else {
         answer_text(response, 429,
-                    "ACL limit reached: at most 110000 tokens (8192 below feature level 6), 4096 "
+                    "ACL limit reached: at most 110000 tokens, 4096 "
                     "policies, 4096 roles, 256 auth methods and 1024 binding rules");
     }
 }

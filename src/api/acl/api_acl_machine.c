@@ -201,7 +201,7 @@ static enum api_action claim_run(struct claim *claim)
     answer_json_begin(call, response, &json);
     rk_json_object_begin(&json);
     rk_json_member_text(&json, "Node", claim->name);
-    /* `cluster invite` asks this before it creates a policy that older members would apply to members. */
+    /* `cluster invite` of 0.9.0 creates no policy without this confirmation. */
     if (record_pick(&claim->form.body, "HostPrefixes", NULL).kind == RK_JSON_BOOL) {
         rk_json_member_bool(&json, "HostPrefixes", true);
     }

@@ -14,7 +14,6 @@
 #include "base/array.h"
 #include "base/assert.h"
 #include "base/clock.h"
-#include "base/feature_levels.h"
 #include "base/heap.h"
 
 enum acl_table acl_table_of(const struct api_call *call)
@@ -362,9 +361,7 @@ static void list_finish(struct api_call *call, const struct sm_root *root,
                           .orders = root->registry.orders,
                           .with_secrets = acl_may_read_secrets(call->access),
                           .last = {.table = acl_table_of(call)}};
-    /* Below that level, the list must equal that of an older member. */
-    list->ends_with_read_only =
-        list->last.table == ACL_POLICIES && root->feature_level >= ACL_READ_ONLY_LEVEL;
+    list->ends_with_read_only = list->last.table == ACL_POLICIES;
     if (list->last.table == ACL_TOKENS && !acl_keeps_secrets(list->rows)) {
         warning_add(call, ACL_HIDDEN_WARNING);
     }

@@ -20,7 +20,7 @@ bool agent_local_is(const struct api_call *call, const char *value)
     return header != NULL && strcmp(header, value) == 0;
 }
 
-/* Deciding at each renewal also covers a proxy that was downgraded to a release without local checks. */
+/* Deciding at each renewal also covers a proxy that was restarted without local checks. */
 enum api_action agent_local_renew(struct api_call *call, const struct caller *caller,
                                   const struct sm_command *renewal, size_t size)
 {
@@ -41,8 +41,6 @@ enum api_action agent_local_renew(struct api_call *call, const struct caller *ca
     const struct sm_command command =
         registration_command(&registration, &(struct registry_registration){.has_node = false});
     call->token = NULL;
-    propose_fallback(call, renewal, size,
-                     "local checks need feature level 14, which not all members support yet");
     const enum api_action action = propose(call, &command, size + registration.checks.size);
     registration_done(&registration);
     return action;
@@ -64,8 +62,8 @@ static struct rk_bytes admit(struct api_call *call, const struct sm_root *root,
     }
     answer_text_begin(response, HTTP_STATUS_CONFLICT);
     rk_buf_printf(&response->body,
-                  "local checks need feature level 14 on all members, a name that the proxy holds "
-                  "from this address, and at most %d checks on the machine",
+                  "local checks need a name that the proxy holds from this address, "
+                  "and at most %d checks on the machine",
                   REGISTRY_LOCAL_CHECKS_MAX);
     return REGISTRY_BYTES("");
 }

@@ -17,7 +17,6 @@
 #include "api/warning.h"
 #include "base/assert.h"
 #include "base/equal.h"
-#include "base/feature_levels.h"
 #include "base/net/local_proxy.h"
 #include "base/utf8.h"
 #include "registry/check.h"
@@ -73,9 +72,7 @@ static enum api_action check_register_begin(struct api_call *call, const struct 
     const struct registration_check with = {.definition = &body};
     registration_init(&registration, response);
     registration_set_caller(&registration, call, &caller);
-    /* Only a renewal raises the level, because it has a fallback. */
-    registration.is_local =
-        call->root->feature_level >= REGISTRY_LOCAL_LEVEL && agent_local_is(call, PROXY_LOCAL_ON);
+    registration.is_local = agent_local_is(call, PROXY_LOCAL_ON);
     agent_machine_take(call, &caller, &registration, REGISTRY_CHECK, &body);
     if (agent_check_take(&registration, &body, &with)) {
         options.keeps_status = !agent_proxy_move(call, &caller, &registration);

@@ -13,7 +13,6 @@
 #include "api/warning.h"
 #include "apps/rollback.h"
 #include "base/clock.h"
-#include "base/feature_levels.h"
 #include "base/heap.h"
 #include "base/limits.h"
 #include "statemachine/apps/freeze.h"
@@ -120,9 +119,8 @@ struct rollback {
     struct sm_app_version stable;
     struct sm_app_version target;
     struct app_rollback plan;
-    const char *refusal;   /* NULL, or why there is no default target that keeps the secrets */
-    bool is_of_secrets;    /* the rollback would change nothing but secrets, to older values */
-    bool restores_rotated; /* the cluster is too old to keep the secrets */
+    const char *refusal; /* NULL, or why there is no default target that keeps the secrets */
+    bool is_of_secrets;  /* the rollback would change nothing but secrets, to older values */
 };
 
 /* Returns false after it has responded with an error. */
@@ -185,20 +183,8 @@ static bool rollback_find(const struct api_call *call, struct rollback *it)
     return true;
 }
 
-const char *app_member_below(const struct node_view *node, uint32_t level)
-{
-    for (uint32_t i = 0; i < node->members_count; i++) {
-        const uint32_t supported = node->members[i].feature_level;
-        if (supported > 0 && supported < level) {
-            return node->members[i].name;
-        }
-    }
-    return NULL;
-}
-
 /* Returns false after it has responded with an error. Call app_rollback_done() in any case. */
-static bool rollback_plan(struct rollback *it, const struct node_view *node,
-                          struct http_response *response)
+static bool rollback_plan(struct rollback *it, struct http_response *response)
 {
     if (it->refusal != NULL) {
         answer_text(response, 409, it->refusal);
@@ -206,14 +192,6 @@ static bool rollback_plan(struct rollback *it, const struct node_view *node,
     }
     app_rollback_plan(it->view.root, &it->view.app, &it->stable, &it->target, it->secrets,
                       &it->plan);
-    /* A refusal would leave clients of 0.3.0, which lack ?secrets, without a rollback. */
-    it->restores_rotated = it->plan.kept.count > 0 && it->secrets == APP_SECRETS_ROTATED &&
-                           it->view.root->feature_level < SM_GUARANTEES_LEVEL &&
-                           app_member_below(node, SM_GUARANTEES_LEVEL) != NULL;
-    if (it->restores_rotated) {
-        app_rollback_done(&it->plan);
-        it->plan = (struct app_rollback){.merge.fault = SM_APP_OK};
-    }
     if (it->plan.merge.fault != SM_APP_OK) {
         const bool is_shown = app_access_reads(it->view.access, &it->stable.layers) &&
                               app_access_reads(it->view.access, &it->target.layers);
@@ -278,6 +256,7 @@ static enum api_action rollback_begin(struct api_call *call, const struct node_v
     struct sm_command command;
     struct rollback it;
 
+    (void)node;
     if (!control_parse(call, SM_APP_ROLLBACK, response, &command) ||
         !rollback_parse(call, call->root, response, &it)) {
         return API_RESPOND;
@@ -295,13 +274,8 @@ static enum api_action rollback_begin(struct api_call *call, const struct node_v
     if (!propose_is_authorized(call, &command)) {
         needs_plan = false;
     }
-    if (!needs_plan || propose_is_retry(call) || rollback_plan(&it, node, response)) {
-        if (it.restores_rotated) {
-            warning_defer(call,
-                          "the rollback also restores rotated secrets, because a member is too old "
-                          "to keep them",
-                          "");
-        } else if (it.is_of_secrets) {
+    if (!needs_plan || propose_is_retry(call) || rollback_plan(&it, response)) {
+        if (it.is_of_secrets) {
             warning_defer(call, "the rollback changes nothing but secrets, to their old values",
                           "");
         }
@@ -329,16 +303,13 @@ static void preview_finish(struct api_call *call, const struct sm_root *root,
     const bool has_target = rollback_find(call, &it);
     if (!has_target && call->parameters.version != NULL) {
         app_answer_error(call, response, 404, "has no such version");
-    } else if (!has_target || rollback_plan(&it, node, response)) {
+    } else if (!has_target || rollback_plan(&it, response)) {
         answer_json_begin(call, response, &json);
         rk_json_object_begin(&json);
         rk_json_member_u64(&json, "Version", it.target.number);
         app_names_render(&json, "KeptSecrets", kept_filter(&it));
         if (it.is_of_secrets) {
             rk_json_member_bool(&json, "OnlySecrets", true);
-        }
-        if (it.restores_rotated) {
-            rk_json_member_bool(&json, "RestoresRotated", true);
         }
         rk_json_object_end(&json);
     }

@@ -16,7 +16,6 @@
 #include "apps/merge.h"
 #include "apps/spring/spring.h"
 #include "base/equal.h"
-#include "base/feature_levels.h"
 #include "base/heap.h"
 #include "schema/schema.h"
 #include "statemachine/access/app_identity.h"
@@ -37,7 +36,6 @@ static void definition_open(struct rk_json *json, const struct api_access *acces
     rk_json_object_begin(json);
     app_outline_render(json, access, definition);
     app_text_render(json, "Profile", definition->profile);
-    /* Defaults are omitted, so that a client can write the definition back to an older member. */
     if (definition->is_spring) {
         rk_json_member_text(json, "Merge", "spring");
     }
@@ -67,8 +65,7 @@ static void get_finish(struct api_call *call, const struct sm_root *root,
     if (app_find(call, root, response, &app)) {
         answer_json_begin(call, response, &json);
         definition_open(&json, call->access, root, &app.definition);
-        if (root->feature_level >= SM_GUARANTEES_LEVEL &&
-            !sm_app_service_is_allowed(&app.definition)) {
+        if (!sm_app_service_is_allowed(&app.definition)) {
             rk_json_member_bool(&json, "ServiceDenied", true);
         }
         definition_close(&json, app.create_index, app.modify_index);
@@ -241,8 +238,7 @@ static bool definition_try(struct api_call *call, const struct sm_app_definition
 
     sm_app_service_record(call->root, call->access != NULL ? &call->access->token.rights : NULL,
                           &applied);
-    if (chooses_service && !sm_app_service_is_allowed(&applied) &&
-        call->root->feature_level >= SM_GUARANTEES_LEVEL) {
+    if (chooses_service && !sm_app_service_is_allowed(&applied)) {
         warning_add(call, "the app's identity cannot register instances, because this token lacks "
                           "'service:write' on the app's service");
     }

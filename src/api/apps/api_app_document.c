@@ -16,7 +16,6 @@
 #include "api/warning.h"
 #include "apps/explain.h"
 #include "apps/render.h"
-#include "base/feature_levels.h"
 #include "base/heap.h"
 #include "statemachine/apps/rollout.h"
 #include "statemachine/apps/runs.h"
@@ -75,8 +74,7 @@ static bool version_select(const struct api_call *call, const struct sm_root *ro
                                      ret->version.number == app->stable_number);
         return exists;
     }
-    if (is_of_instance && sm_app_has_policy(&app->definition) &&
-        root->feature_level >= SM_GUARANTEES_LEVEL) {
+    if (is_of_instance && sm_app_has_policy(&app->definition)) {
         ret->turn = target.must_wait ? TURN_WAIT : TURN_NOW;
     }
     return sm_app_version_get(root, name, target.number, &ret->version);

@@ -7,7 +7,6 @@
 #include "api/timestamp.h"
 #include "api/warning.h"
 #include "base/equal.h"
-#include "base/feature_levels.h"
 #include "base/time_units.h"
 #include "statemachine/apps/freeze.h"
 
@@ -113,7 +112,7 @@ static raft_index own_longer_index(struct api_call *call,
     const struct sm_root *root = call->root;
     struct sm_freeze old = {.cause.index = 0};
 
-    while (root->feature_level >= SM_LASTING_FREEZES_LEVEL && sm_freeze_next(root, &old)) {
+    while (sm_freeze_next(root, &old)) {
         if (rk_bytes_equal(old.prefix, wanted->prefix) && is_own(call, &old.cause.author) &&
             (old.ends_ms == 0 || (old.duration_ms > wanted->duration_ms &&
                                   old.ends_ms > root->time_ms + wanted->duration_ms))) {

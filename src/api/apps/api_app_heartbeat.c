@@ -9,7 +9,6 @@
 #include "api/catalog/registration.h"
 #include "api/propose.h"
 #include "api/router.h"
-#include "base/feature_levels.h"
 #include "base/heap.h"
 #include "base/le.h"
 #include "base/min.h"
@@ -164,11 +163,11 @@ static void offer_authorize(const struct api_call *call, const struct sm_command
 
 /* A running instance keeps its registration without the permission to read. Otherwise adding a layer that its token may
  * not read would take a whole fleet out of service discovery. */
-static bool is_permitted(struct api_call *call, const struct sm_command_heartbeat *beat,
-                         const struct sm_heartbeat_match *match)
+static void heartbeat_authorize(struct api_call *call, const struct sm_command_heartbeat *beat,
+                                const struct sm_heartbeat_match *match)
 {
     if (call->access == NULL) {
-        return true;
+        return;
     }
     if (call->access->why.size == 0 && match->needs_registration) {
         offer_authorize(call, beat, &match->app);
@@ -176,23 +175,6 @@ static bool is_permitted(struct api_call *call, const struct sm_command_heartbea
     if (call->access->why.size > 0 || (!match->has_app && match->refusal != SM_DONE)) {
         app_deny_if_hidden(call);
     }
-    return call->access->why.size == 0;
-}
-
-/* A client that registers itself can use the older routes. It must not raise the feature level, or upgrading `app run`
- * would prevent a downgrade of the cluster. */
-static enum api_action unavailable(struct api_call *call, const struct sm_heartbeat_match *match,
-                                   struct http_response *response)
-{
-    if (api_waits_for_refresh(call)) {
-        return API_READ;
-    }
-    if (!match->has_app) {
-        return app_answer_error(call, response, 404, "does not exist");
-    }
-    return answer_text(response, 501,
-                       "A heartbeat with Check needs feature level 10: upgrade all members, and "
-                       "then store or change any app");
 }
 
 /* If this node's state was too old to see that a registration is needed, the leader makes the request begin again. */
@@ -223,10 +205,8 @@ static enum api_action form_propose(const struct heartbeat_form *form, const str
     (void)propose(call, &command,
                   COMMAND_FIXED_SIZE + waiter_keep(call, *beat, &match) + beat->report.app.size +
                       beat->output.size + registration->size);
-    return is_permitted(call, beat, &match) && beat->notes.size > 0 &&
-                   call->root->feature_level < SM_GUARANTEES_LEVEL
-               ? unavailable(call, &match, form->base.response)
-               : API_PROPOSE;
+    heartbeat_authorize(call, beat, &match);
+    return API_PROPOSE;
 }
 
 static enum api_action heartbeat_begin(struct api_call *call, const struct node_view *node,

@@ -9,7 +9,6 @@
 #include "apps/hotfix.h"
 #include "base/clock.h"
 #include "base/equal.h"
-#include "base/feature_levels.h"
 #include "settings/patch.h"
 
 static struct rk_bytes key_of(const struct api_call *call)
@@ -85,7 +84,6 @@ static void users_finish(struct api_call *call, const struct sm_root *root,
                          bool *ret_streams)
 {
     struct users it = {.call = call, .root = root};
-    const char *outdated = app_member_below(node, SM_EVIDENCE_LEVEL);
     struct rk_json json;
 
     (void)ret_streams;
@@ -93,10 +91,7 @@ static void users_finish(struct api_call *call, const struct sm_root *root,
     app_paths_init(&it.names);
     const bool is_allowed =
         key_is_readable(call) && sm_apps_visit_users(root, key_of(call), false, user_add, &it);
-    if (is_allowed && root->feature_level < SM_EVIDENCE_LEVEL && outdated != NULL) {
-        answer_text(response, 409, "a member of the cluster is too old for hotfixes: ");
-        rk_buf_append_text(&response->body, outdated);
-    } else if (is_allowed && it.is_file && call->parameters.raw) {
+    if (is_allowed && it.is_file && call->parameters.raw) {
         file_refuse(response);
     } else if (is_allowed) {
         const struct app_path *names = it.names.at;

@@ -6,8 +6,6 @@
 
 #include "api/api.h"
 
-/* Returns the name of a member that is known to support less than this feature level, or NULL. */
-const char *app_member_below(const struct node_view *node, uint32_t level);
 /* The `finish_write` function for SM_COMMAND_APP_CONTROL. */
 void app_control_finish(struct api_call *call, const struct sm_result *result,
                         struct http_response *response);

@@ -3,7 +3,6 @@
 #include "api/answer.h"
 #include "api/apps/app_chain.h"
 #include "base/equal.h"
-#include "base/feature_levels.h"
 
 /* A hidden app counts as missing, or the response would confirm a guess of its definition. */
 static bool stored_find(const struct api_call *call, struct rk_bytes name, struct sm_app *ret)
@@ -37,10 +36,8 @@ bool app_redefinition_complete(const struct api_call *call, struct sm_app_defini
             definition->after = old.definition.after;
         }
         const struct sm_app_definition shown = masked(call->access, &old.definition);
-        /* Below that level the write would be denied, with the name of a hidden layer. */
-        const bool may_unmask = call->root->feature_level >= SM_GUARANTEES_LEVEL;
         if (sm_app_definition_is_like(definition, &old.definition) ||
-            (may_unmask && sm_app_definition_is_like(definition, &shown))) {
+            sm_app_definition_is_like(definition, &shown)) {
             definition->layers = old.definition.layers;
             definition->schema = old.definition.schema;
         }

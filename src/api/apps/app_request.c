@@ -38,8 +38,8 @@ bool app_find(const struct api_call *call, const struct sm_root *root,
     return false;
 }
 
-/* A command for a missing app is not proposed, because it would raise the cluster's feature level and so prevent a
- * downgrade. A denied command must still be encoded for the audit log. */
+/* A command for a missing app is not proposed, so that a client of a deleted app does not fill the log.
+ * A denied command must still be encoded for the audit log. */
 enum api_action app_propose(struct api_call *call, const struct sm_command *command,
                             size_t bytes_size, struct http_response *response)
 {

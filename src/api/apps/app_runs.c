@@ -6,7 +6,6 @@
 #include "api/timestamp.h"
 #include "base/clock.h"
 #include "base/equal.h"
-#include "base/feature_levels.h"
 #include "base/text/parse.h"
 #include "statemachine/apps/incarnation.h"
 #include "statemachine/apps/runs.h"
@@ -69,10 +68,9 @@ bool app_process_parse(const struct api_call *call, struct http_response *respon
     }
     /* A new incarnation may reveal an exit even without the header. */
     beat->has_process =
-        call->root->feature_level >= SM_EVIDENCE_LEVEL &&
-        (header != NULL ||
-         sm_incarnation_get(call->root, beat->report.node, beat->report.service_id).number !=
-             beat->incarnation);
+        header != NULL ||
+        sm_incarnation_get(call->root, beat->report.node, beat->report.service_id).number !=
+            beat->incarnation;
     if (beat->has_process) {
         beat->process = process;
         beat->process.wall_ms = rk_wall_ms();

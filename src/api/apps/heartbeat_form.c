@@ -6,7 +6,6 @@
 #include "api/record_json.h"
 #include "base/crc32c.h"
 #include "base/equal.h"
-#include "base/feature_levels.h"
 #include "base/le.h"
 #include "base/utf8.h"
 #include "registry/check.h"
@@ -159,12 +158,10 @@ static bool source_take(struct heartbeat_form *form, const struct rk_json_value 
                         "must be counting, inexact, idle or problem");
 }
 
-/* Below SM_EVIDENCE_LEVEL the leader may be unable to read the details, and a heartbeat must not raise the level. */
 static bool details_take(struct heartbeat_form *form, const struct rk_json_value *traffic)
 {
     const struct rk_json_value declined = record_pick(traffic, "Declined", NULL);
     const struct rk_json_value active = record_pick(traffic, "Active", NULL);
-    const bool is_supported = form->base.call->root->feature_level >= SM_EVIDENCE_LEVEL;
     struct sm_command_heartbeat *beat = &form->beat;
 
     if (!number_take(form, &declined, "Traffic.Declined", false, &beat->traffic.declined) ||
@@ -172,12 +169,8 @@ static bool details_take(struct heartbeat_form *form, const struct rk_json_value
         !source_take(form, traffic)) {
         return false;
     }
-    beat->traffic.has_declined = is_supported && declined.kind != RK_JSON_NULL;
-    beat->traffic.has_active = is_supported && active.kind != RK_JSON_NULL;
-    if (!is_supported) {
-        beat->has_traffic &= beat->traffic.source != SM_TRAFFIC_SOURCE_PROBLEM;
-        beat->traffic.source = SM_TRAFFIC_SOURCE_NONE;
-    }
+    beat->traffic.has_declined = declined.kind != RK_JSON_NULL;
+    beat->traffic.has_active = active.kind != RK_JSON_NULL;
     return true;
 }
 

@@ -10,46 +10,19 @@
 
 /* --- writes --- */
 
-/* A definition that older members can read keeps the older command, which needs no feature level 6. */
 static enum api_action record_propose(struct api_call *call, struct rk_bytes id,
                                       const struct registry_record *query)
 {
-    const bool is_extended = registry_query_is_extended(query) || call->parameters.keep_id;
-    enum sm_command_type type =
-        is_extended ? SM_COMMAND_QUERY_CREATE_EXTENDED : SM_COMMAND_QUERY_CREATE;
+    const enum sm_command_type type = call->request->method == HTTP_PUT
+                                          ? SM_COMMAND_QUERY_UPDATE_EXTENDED
+                                          : SM_COMMAND_QUERY_CREATE_EXTENDED;
     struct rk_buf record;
 
-    if (call->request->method == HTTP_PUT) {
-        type = is_extended ? SM_COMMAND_QUERY_UPDATE_EXTENDED : SM_COMMAND_QUERY_UPDATE;
-    }
     rk_buf_init(&record, REGISTRY_RECORD_SIZE_MAX);
     registry_record_write(query, &record);
     const enum api_action action = extra_propose(call, type, id, rk_buf_bytes(&record));
     rk_buf_done(&record);
     return action;
-}
-
-/* Older versions accept Token and RemoveEmptyTags and drop them, and python-consul sends its own token with every
- * definition. Such a write must keep working until all members are upgraded. */
-static void fallback_prepare(struct api_call *call, struct rk_bytes id,
-                             const struct registry_record *query)
-{
-    const bool is_denied = call->access != NULL && call->access->why.size > 0;
-    struct registry_record reduced = *query;
-
-    reduced.fields[REGISTRY_QUERY_TOKEN] = rk_bytes_of(NULL);
-    reduced.fields[REGISTRY_QUERY_REMOVE_EMPTY_TAGS] = rk_bytes_of(NULL);
-    if (is_denied || call->parameters.keep_id || !registry_query_is_extended(query) ||
-        registry_query_is_extended(&reduced)) {
-        return;
-    }
-    const struct rk_buf preferred = call->frame;
-    call->frame = call->fallback_frame;
-    (void)record_propose(call, id, &reduced);
-    call->fallback_frame = call->frame;
-    call->frame = preferred;
-    call->fallback_warning = "fields \"Token\" and \"Template.RemoveEmptyTags\" are ignored until "
-                             "all members support feature level 6";
 }
 
 static enum api_action definition_propose(struct api_call *call, const struct rk_json_value *body,
@@ -62,7 +35,6 @@ static enum api_action definition_propose(struct api_call *call, const struct rk
     rk_buf_init(&record, REGISTRY_RECORD_SIZE_MAX);
     if (query_take(body, &record, &query, response)) {
         action = record_propose(call, id, &query);
-        fallback_prepare(call, id, &query);
     }
     rk_buf_done(&record);
     return action;

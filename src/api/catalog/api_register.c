@@ -253,7 +253,7 @@ static bool extent_check(struct api_call *call, const struct rk_json_value *body
 static enum api_action deregister_begin(struct api_call *call, const struct node_view *node,
                                         struct http_response *response)
 {
-    struct sm_command command = {.type = SM_COMMAND_DEREGISTER};
+    struct sm_command command = {.type = SM_COMMAND_CATALOG_DEREGISTER};
     struct rk_json_value body;
     struct rk_buf name;
     struct rk_buf id;
@@ -269,10 +269,6 @@ static enum api_action deregister_begin(struct api_call *call, const struct node
         target_take(&body, &command.deregister, &id, response)) {
         command.deregister.node = node_alias_resolve(call->root, rk_buf_bytes(&name));
         access_set_node_alias(call->access, rk_buf_bytes(&name));
-        /* Otherwise the older command type has the same effect and needs no higher feature level. */
-        if (command.deregister.kind == REGISTRY_NODE || call->access != NULL) {
-            command.type = SM_COMMAND_CATALOG_DEREGISTER;
-        }
         /* On outdated data, an address could stand for the wrong machine. */
         if (node_alias_applies(call->root, rk_buf_bytes(&name)) && api_waits_for_refresh(call)) {
             action = API_READ;

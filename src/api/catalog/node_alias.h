@@ -1,5 +1,5 @@
-/* node_alias.h -- lets the catalog routes take a machine's address for the name of its proxy, because the host of a proxy
- * had that address as its name in 0.6.0.
+/* node_alias.h -- lets the catalog routes take a machine's address for the name of its proxy, because the host has that
+ * address as its name for as long as its proxy has none.
  *
  * A host is a proxy's if it has the proxy's check, or if `cluster join` has claimed its name. The policy from that claim
  * outlasts the check, so a dead machine is still found.

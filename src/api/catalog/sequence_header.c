@@ -1,7 +1,6 @@
 #include "api/catalog/sequence_header.h"
 
 #include "api/answer.h"
-#include "base/feature_levels.h"
 #include "base/le.h"
 #include "base/text/parse.h"
 #include "statemachine/apps/apps.h"
@@ -18,7 +17,7 @@ bool sequence_header_parse(const struct api_call *call, struct http_response *re
         answer_text(response, 400, "Invalid " HEADER ": expected a number from 1");
         return false;
     }
-    *ret = sequence != 0 && call->root->feature_level >= SM_GUARANTEES_LEVEL ? sequence : 0;
+    *ret = sequence;
     return true;
 }
 

@@ -60,6 +60,7 @@ static void refuse(enum rk_status status, const char *why, struct http_response 
     if (why != NULL) { /* the contract knows one status for an archive that is none */
         const enum error_code code = status == RK_TOO_LARGE   ? ERROR_BACKUP_TOO_LARGE
                                      : status == RK_NOT_FOUND ? ERROR_BACKUP_KEY_MISSING
+                                     : status == RK_BEHIND    ? ERROR_FEATURE_LEVEL_TOO_LOW
                                                               : ERROR_NONE;
         answer_error(response, status == RK_TOO_LARGE ? 413 : 500, code,
                      "The backup was not restored: ");
@@ -109,7 +110,7 @@ const struct api_route snapshot_routes[] = {
      .parameters = PARAMETERS_LOCAL | PARAMETER(keep_tokens),
      .begin = snapshot_put_begin,
      .finish_restore = snapshot_put_finish},
-    /* Older versions ignore a parameter that they do not know, but they reject this path. */
+    /* Consul would ignore ?keep-tokens, but it rejects this path. */
     {.method = HTTP_PUT,
      .path = "/v1/snapshot/restore",
      .needs = NEEDS(ACL, WRITE),

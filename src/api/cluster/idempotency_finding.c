@@ -29,10 +29,7 @@ void idempotency_finding_check(const struct sm_root *root, struct findings *find
     if (usage.client.size > 0) {
         findings_add(findings, finding_with_client(&usage));
     } else {
-        findings_add(
-            findings,
-            finding_of(FINDING_IDEMPOTENCY_KEYS, "",
-                       "%u%% of their room is in use; naming the client needs feature level 12",
-                       usage.used_percent));
+        findings_add(findings, finding_of(FINDING_IDEMPOTENCY_KEYS, "",
+                                          "%u%% of their room is in use", usage.used_percent));
     }
 }

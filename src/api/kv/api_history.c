@@ -1,7 +1,7 @@
 /* api_history.c -- the settings of the key history, and purging it: /v1/history/config and /v1/history/kv/{key}.
  *
- * These commands need a feature level that prevents a downgrade. While history is disabled, the only one that is
- * proposed is therefore the one that enables it, or a purge in a cluster that has apps. */
+ * While history has never been enabled, the only command that is proposed is the one that enables it, or a purge in a
+ * cluster that has apps. */
 #include "api/access.h"
 #include "api/answer.h"
 #include "api/app_access.h"

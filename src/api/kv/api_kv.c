@@ -208,7 +208,7 @@ static enum api_action put_begin(struct api_call *call, const struct node_view *
                             : validator_propose(call, &command, bytes_size, response);
 }
 
-/* An older server ignores ?queue on a key, and would replace the value. It refuses this route instead. */
+/* Consul ignores ?queue on a key, and would replace the value. It refuses this route instead. */
 static enum api_action queue_begin(struct api_call *call, const struct node_view *node,
                                    struct http_response *response)
 {
@@ -333,9 +333,6 @@ static void write_finish(struct api_call *call, const struct sm_result *result,
         char etag[KV_ETAG_SIZE];
         kv_etag_format(result->modify_index, call->written_hash, etag);
         http_response_header(response, "ETag", etag);
-    }
-    if (call->queueing == API_QUEUE_UNAVAILABLE) {
-        http_response_header_static(response, "X-Raftkv-Queue", "unavailable");
     }
     if (result->fence > 0) {
         http_response_header_u64(response, "X-Raftkv-Fence", result->fence);

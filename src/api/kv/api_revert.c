@@ -8,7 +8,6 @@
 #include "api/propose.h"
 #include "api/router.h"
 #include "api/schema/validator.h"
-#include "base/feature_levels.h"
 #include "base/heap.h"
 #include "base/min.h"
 #include "base/text/parse.h"
@@ -211,18 +210,6 @@ static void answer_rejected(enum sm_reason reason, struct http_response *respons
     }
 }
 
-/* Checks for conflicts here: below SM_REVERT_LEVEL, the state machine overwrites new locks and TTL keys. */
-static bool has_conflict(const struct sm_root *root, const struct sm_command_revert *revert)
-{
-    struct sm_revert_change change;
-    struct sm_revert_plan plan;
-
-    plan_init(&plan, root, revert);
-    while (sm_revert_plan_next(&plan, &change)) {
-    }
-    return plan.is_conflict;
-}
-
 /* Decodes a body with one Restore field of a plan on each line. */
 static enum rk_status changes_decode(struct rk_bytes body, struct rk_buf *changes)
 {
@@ -296,10 +283,6 @@ static enum api_action revert_begin(struct api_call *call, const struct node_vie
         return API_RESPOND;
     }
     revert->guard = guard_of(call, call->root);
-    if (call->root->feature_level < SM_REVERT_LEVEL && has_conflict(call->root, revert)) {
-        answer_rejected(SM_STALE_INDEX, response);
-        return API_RESPOND;
-    }
     return validator_propose(call, &command, bytes_size, response);
 }
 

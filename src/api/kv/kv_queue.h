@@ -1,7 +1,7 @@
 /* kv_queue.h -- the beginning of an acquire with ?queue, which server/gateway_queue.c continues.
  *
- * The request is authorized and validated as an ordinary acquire, and call->frame holds that command. call->queueing tells the
- * server whether to propose it. Thread: the HTTP loop that owns the request, or the worker. */
+ * The request is authorized and validated as an ordinary acquire, and call->frame holds that command. The server
+ * proposes it only to write a body. Thread: the HTTP loop that owns the request, or the worker. */
 #ifndef RK_API_KV_KV_QUEUE_H
 #define RK_API_KV_KV_QUEUE_H
 
@@ -18,11 +18,5 @@ struct sm_command_queue kv_queue_command(const struct api_call *call);
 /* Replaces call->frame by a join, which the state machine authorizes, or by a leave. Unlike propose(), it needs no
  * root, and the call holds none at that time. */
 void kv_queue_propose(struct api_call *call, const struct sm_command *command);
-
-/* Turns the result of the frame that kv_queue_begin() made into that of an ordinary acquire, unless it lost a race. */
-void kv_queue_adapt(const struct api_call *call, struct sm_result *result);
-
-/* Makes the response say that the request could not wait. */
-void kv_queue_set_unavailable(struct api_call *call, const char *reason);
 
 #endif

@@ -110,7 +110,7 @@ static void get_finish(struct api_call *call, const struct sm_root *root,
 
 static struct sm_command command_of(const struct api_call *call)
 {
-    return (struct sm_command){.type = SM_COMMAND_SCHEMA,
+    return (struct sm_command){.type = SM_COMMAND_SCHEMA_EXTENDED,
                                .schema = {.prefix = request_key(call),
                                           .has_cas = (call->parameters.given & PARAMETER(cas)) != 0,
                                           .cas = call->parameters.cas}};
@@ -122,7 +122,6 @@ struct candidate {
     struct validator validator;
     struct rk_json report;
     struct rk_buf minified;
-    bool is_extended;
 };
 
 static void warning_render(void *context, const struct schema_violation *warning)
@@ -146,7 +145,6 @@ static enum rk_status candidate_compile(struct candidate *candidate,
     if (status != RK_OK) {
         return status;
     }
-    candidate->is_extended = schema_is_extended(compiled) || text.size > SM_SCHEMA_BASIC_SIZE_MAX;
     if (text.size > SM_SCHEMA_SIZE_MAX) {
         status = schema_bundle(compiled, &candidate->minified, violation);
     }
@@ -199,7 +197,6 @@ static enum api_action candidate_propose(struct candidate *candidate, struct api
         rk_buf_append(&response->body, call->prepared_body.data, call->prepared_body.size);
         return API_RESPOND;
     }
-    command.type = candidate->is_extended ? SM_COMMAND_SCHEMA_EXTENDED : SM_COMMAND_SCHEMA;
     command.schema.text = schema->text;
     command.schema.format = (uint8_t)schema->format;
     return propose(call, &command, (size_t)schema->prefix.size + schema->text.size);

@@ -14,7 +14,6 @@
 #include "api/schema/line_breaks.h"
 #include "api/warning.h"
 #include "apps/write_check.h"
-#include "base/feature_levels.h"
 
 void validator_init(struct validator *validator, const struct sm_root *root)
 {
@@ -163,7 +162,6 @@ static bool value_visit(void *context, const struct sm_schema_value *value)
     return is_valid;
 }
 
-/* Up to 0.5.0, the CLI recognizes the word "Transaction" instead of the code. */
 static void too_large_respond(const struct sm_command *command, struct http_response *response)
 {
     if (command->type == SM_COMMAND_KV_REVERT || command->type == SM_COMMAND_KV_REVERT_BATCH) {
@@ -299,20 +297,13 @@ static void verdict_warn(struct api_call *call, const struct app_verdict *verdic
     if (verdict->outcome == APP_UNCHECKED) {
         warning_add(call,
                     "the apps that use these keys are too many or too large to check them all");
-    } else if (verdict->outcome == APP_HELD && call->root->feature_level >= SM_GUARANTEES_LEVEL) {
+    } else if (verdict->outcome == APP_HELD) {
         char names[APP_NAMES_TEXT_SIZE] = "";
         if (app_held_is_shown(call->access, call->root, &verdict->app)) {
             app_names_format(&verdict->merge.held, names);
         }
         app_describe(call, &verdict->app.definition, app, sizeof(app));
         (void)snprintf(text, sizeof(text), "settings of %s stay held back%s", app, names);
-        warning_add(call, text);
-    } else if (verdict->outcome == APP_HELD) {
-        app_describe(call, &verdict->app.definition, app, sizeof(app));
-        (void)snprintf(text, sizeof(text),
-                       "the keys of %s still have settings that were rolled back, so this change "
-                       "may be held back with them",
-                       app);
         warning_add(call, text);
     } else if (verdict->outcome == APP_HARMED) {
         app_describe(call, &verdict->app.definition, app, sizeof(app));

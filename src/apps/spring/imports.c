@@ -4,7 +4,6 @@
 #include "apps/spring/property.h"
 #include "base/assert.h"
 #include "base/equal.h"
-#include "base/feature_levels.h"
 #include "base/text/slice.h"
 #include "schema/text.h"
 
@@ -229,22 +228,18 @@ static const struct spring_value *value_build(const struct imports *it,
 
 /* ---- the setting ---- */
 
-static void precedence_warn(struct merger *merger, const struct spring_value *value, bool is_erased)
+static void precedence_warn(struct merger *merger, const struct spring_value *value)
 {
-    property_warn(
-        merger, value->properties,
-        is_erased ? "a later document's spring.config.import replaces this one below feature level "
-                    "11; repeat it there, or upgrade all members"
-                  : "spring.config.import is left to the program, and loses its place among the "
-                    "layers: SPRING_APPLICATION_JSON overrides the imported settings, and they "
-                    "override a file; use `app run --file`, or replace the import with a layer");
+    property_warn(merger, value->properties,
+                  "spring.config.import is left to the program, and loses its place among the "
+                  "layers: SPRING_APPLICATION_JSON overrides the imported settings, and they "
+                  "override a file; use `app run --file`, or replace the import with a layer");
 }
 
 /* Replaces *value if earlier documents add to it, or if it has a gap. */
 static bool join(struct imports *it, const struct spring_value **value)
 {
     const struct spring_value *latest = *value;
-    const bool may_join = it->merger->trial->root->feature_level >= SM_EVIDENCE_LEVEL;
 
     RK_ASSERT(latest != NULL);
     for (const struct spring_value *at = latest; at != NULL; at = at->overridden) {
@@ -253,11 +248,11 @@ static bool join(struct imports *it, const struct spring_value **value)
             return false;
         }
         if (locations_count(it) > count) {
-            precedence_warn(it->merger, at, !may_join && at != latest);
+            precedence_warn(it->merger, at);
         }
     }
     const size_t count = locations_count(it);
-    if (!may_join || count == 0 || (locations_of(it)[count - 1].value == latest && !it->has_gap)) {
+    if (count == 0 || (locations_of(it)[count - 1].value == latest && !it->has_gap)) {
         return true;
     }
     if (locations_of(it)->value != latest) {

@@ -77,7 +77,7 @@ struct spring_setting {
 /* Appends the settings to `out` in the order of the document. */
 bool spring_resolve(struct merger *merger, struct rk_buf *out);
 
-/* Gives spring.config.import the locations of all documents, since SM_EVIDENCE_LEVEL, and warns about them. */
+/* Gives spring.config.import the locations of all documents, and warns about them. */
 bool spring_imports_join(struct merger *merger, struct spring_setting *settings, size_t count);
 
 #endif

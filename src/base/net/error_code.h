@@ -59,8 +59,8 @@ enum error_code error_code_of_name(struct rk_bytes name);
 /* Returns the general code for an HTTP status of at least 400. */
 enum error_code error_code_of_status(uint32_t status);
 
-/* Returns the specific code of an error that arrived as a text alone, or ERROR_NONE. Such errors come from servers up to
- * 0.5.0, from Consul, and from the leader, because the peer protocol has no codes. */
+/* Returns the specific code of an error that arrived as a text alone, or ERROR_NONE. Such errors come from Consul,
+ * and from the leader, because the peer protocol has no codes. */
 enum error_code error_code_of_text(uint32_t status, struct rk_bytes text);
 
 #endif

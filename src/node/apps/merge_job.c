@@ -2,7 +2,6 @@
 
 #include "apps/result.h"
 #include "base/clock.h"
-#include "base/feature_levels.h"
 #include "base/limits.h"
 #include "base/min.h"
 #include "statemachine/apps/chain.h"
@@ -53,12 +52,9 @@ static bool is_evictable(const struct sm_root *root, const struct sm_app *app,
                : sm_app_running_count(root, app->definition.name, &version->id) == 0;
 }
 
-/* The target of a rollback once there is a newer version, or 0 if the state machine does not protect it. */
+/* The target of a rollback once there is a newer version. */
 static uint64_t previous_number(const struct sm_root *root, const struct sm_app *app)
 {
-    if (root->feature_level < SM_GUARANTEES_LEVEL) {
-        return 0;
-    }
     return sm_app_has_policy(&app->definition)
                ? sm_app_stable_before(root, app->definition.name, app->stable_number)
                : app->stable_number;

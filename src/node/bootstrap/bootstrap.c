@@ -81,7 +81,7 @@ void bootstrap_note_cluster(struct bootstrap *bootstrap, const struct wire_ident
         !(sender->knows_cluster || cluster_id_is_set(join_cluster_of(sender)))) {
         return;
     }
-    if (bootstrap->marker_path != NULL && !files_set_marker(bootstrap->marker_path, true)) {
+    if (bootstrap->marker_path != NULL && !files_set_marker(bootstrap->marker_path)) {
         node_fatal(context, RK_IO, "storage_failed", 0);
     }
     context->knows_cluster = true;

@@ -4,6 +4,7 @@
 #include "base/min.h"
 #include "node/bootstrap/handshake.h"
 #include "node/bootstrap/join.h"
+#include "node/peer/peer_level.h"
 
 enum {
     OWN_ADDRESS = 0, /* in place of a peer's ID, like the next */
@@ -41,8 +42,7 @@ static void send_if_due(struct bootstrap *bootstrap, struct occupant *occupant, 
         return;
     }
     handshake_fill(bootstrap, &request);
-    /* Without a sender and a leader, the request changes no configuration. Otherwise a leader of release
-     * 0.4.0 would record the client address of a copy. */
+    /* Without a sender and a leader, the request changes no configuration. */
     request.envelope.from = 0;
     request.envelope.to = id;
     request.leader = 0;
@@ -190,6 +190,9 @@ void copy_check_response(struct bootstrap *bootstrap, const struct outgoing *out
     } else if (peer != NULL) {
         const bool has_answered = is_answered_by(context, result, peer->incarnation, &response);
         occupant_checked(&peer->occupant, has_answered, response.envelope.process);
+        if (has_answered) {
+            peer_level_note(context, peer, &response.envelope);
+        }
         peer->occupant.report =
             has_answered ? report_of(context, &peer->occupant, &response) : OCCUPANT_FINDS_NONE;
     }

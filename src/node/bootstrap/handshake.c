@@ -122,14 +122,13 @@ static void begin_forming(struct bootstrap *bootstrap)
 
     formation_config(bootstrap->context->options, &restored.config);
     identity_set_state(bootstrap->identity, bootstrap->context, STANDING_FORMING, "forming");
-    bootstrap->context->is_new_cluster = true;
     consensus_start(bootstrap->consensus, &restored);
     const struct raft_event event = {.type = RAFT_EVENT_DEADLINE};
     const enum rk_status status = consensus_step(bootstrap->consensus, &event);
     RK_ASSERT(status == RK_OK);
 }
 
-/* A leader of release 0.4.0 would record the client address in the handshake of a copy. */
+/* A copy must not announce its addresses as those of the member. */
 static bool is_paused(const struct bootstrap *bootstrap)
 {
     return bootstrap->round.pending > 0 || bootstrap->context->is_copy ||
@@ -238,7 +237,6 @@ static void fill_response(const struct bootstrap *bootstrap, const struct wire_i
                                    strcmp(member->peer_address, request->peer_address) == 0;
     }
     response->cluster_level = sm_feature_level(bootstrap->context->sm);
-    response->is_new_cluster = bootstrap->context->is_new_cluster;
     peers_copy_leader_address(bootstrap->peers, bootstrap->context, response->leader_address);
 }
 

@@ -190,8 +190,8 @@ static const char *refusal_reason(const struct node_context *context,
                                   const struct wire_identity *response)
 {
     if (response->cluster_level > context->options->feature_level_max) {
-        return "this version is too old for the cluster: it does not support the cluster's "
-               "feature level";
+        return "this node is too old for the cluster's feature level: upgrade it, or remove its "
+               "feature-level-max";
     }
     if (!response->asked_is_member) {
         return context_is_joining(context)

@@ -4,8 +4,8 @@
 
 #include "base/log.h"
 #include "node/common/context.h"
+#include "node/peer/peer_level.h"
 #include "node/peer/peers.h"
-#include "node/peer/transport.h"
 
 static void record(struct proposals *proposals, const struct member *member,
                    const struct wire_identity *sender)
@@ -28,20 +28,16 @@ static bool is_sent_by(const struct member *member, const struct wire_identity *
            strcmp(member->peer_address, sender->peer_address) == 0;
 }
 
-/* A rejected node repeats its handshake, and is accepted once it is upgraded. */
-static bool check_feature_level(const struct proposals *proposals, const struct member *member,
-                                const struct wire_envelope *envelope)
+/* A node that is too old repeats its handshake, and is accepted once it is upgraded. */
+static bool may_join(const struct proposals *proposals, const struct member *member,
+                     const struct wire_identity *sender)
 {
     struct peer *peer = peers_find(proposals->peers, member->id);
-    const uint32_t level = envelope_feature_level(envelope);
-    const uint32_t needed = sm_feature_level(proposals->context->sm);
 
-    if (level < needed && peer != NULL && !peer->is_age_reported) {
-        peer->is_age_reported = true;
-        rk_log(RK_LOG_WARN, "identity", "new_member_is_too_old", RK_TEXT("member", member->name),
-               RK_U64("level", level), RK_U64("cluster_level", needed), RK_END);
+    if (peer != NULL && strcmp(member->peer_address, sender->peer_address) == 0) {
+        peer_level_note(proposals->context, peer, &sender->envelope);
     }
-    return level >= needed;
+    return peer_level_refusal(proposals->context, &sender->envelope) == NULL;
 }
 
 /* A copy of a member may have another client address, which must not replace the real one. */
@@ -64,7 +60,7 @@ void record_member_from_handshake(struct proposals *proposals, const struct wire
         return;
     }
     const bool needs_update = member->incarnation == 0
-                                  ? check_feature_level(proposals, member, &sender->envelope)
+                                  ? may_join(proposals, member, sender)
                                   : has_new_client_address(proposals, member, sender);
     if (needs_update && context->view.is_term_committed && is_sent_by(member, sender)) {
         record(proposals, member, sender);

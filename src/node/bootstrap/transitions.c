@@ -89,7 +89,6 @@ static void change_id(struct bootstrap *bootstrap, raft_node_id id)
 static void begin_joining(struct bootstrap *bootstrap, const struct wire_identity *response)
 {
     bootstrap->identity->seen_cluster = join_cluster_of(response);
-    bootstrap->context->is_new_cluster = response->is_new_cluster;
     bootstrap_end_round(bootstrap); /* the leader must see the new ID */
     identity_set_state(bootstrap->identity, bootstrap->context, STANDING_CLAIMING, "claiming");
     if (cluster_id_equal(join_cluster_of(response), bootstrap->context->membership.cluster)) {

@@ -20,6 +20,13 @@ static inline struct rk_buf command_frame(const struct sm_command *command)
     return frame;
 }
 
+/* The part of a frame that is forwarded to the leader. */
+static inline struct rk_bytes command_frame_payload(const struct rk_buf *frame)
+{
+    return (struct rk_bytes){.data = frame->data + RK_FRAME_HEADER_SIZE,
+                             .size = (uint32_t)frame->size - RK_FRAME_HEADER_SIZE};
+}
+
 /* The command was encoded by this node or validated when it was forwarded. *ret points into `frame`. */
 static inline void command_frame_decode(const struct rk_buf *frame, struct sm_command *ret)
 {
@@ -41,6 +48,12 @@ static inline void command_frame_replace(struct rk_buf *frame, const struct sm_c
 static inline uint8_t command_frame_type(const struct rk_buf *frame)
 {
     return *sm_command_unguarded(rk_frame_body(rk_buf_bytes(frame))).data;
+}
+
+/* Whether the frame has the results of the checks that a member runs.  */
+static inline bool command_frame_is_member_report(const struct rk_buf *frame)
+{
+    return *rk_frame_body(rk_buf_bytes(frame)).data == SM_COMMAND_CHECK_REPORT;
 }
 
 static inline bool command_frame_renews_ttl(const struct rk_buf *frame)

@@ -1,5 +1,8 @@
 #include "node/common/context.h"
 
+#include "base/feature_levels.h"
+#include "statemachine/sm.h"
+
 enum { LEADERLESS_TIMEOUTS = 3 }; /* election timeouts */
 
 uint64_t context_leader_wait_ms(const struct node_context *context)
@@ -58,6 +61,11 @@ bool context_has_applied_earlier_terms(const struct node_context *context)
     return context->applied_term == context->view.hard_state.term;
 }
 
+bool context_is_below_serving_level(const struct node_context *context)
+{
+    return sm_feature_level(context->sm) < RK_FEATURE_LEVEL_MIN;
+}
+
 bool context_is_in_flight(const struct node_context *context, struct raft_entry_id proposed)
 {
     return proposed.index > context->last_applied && proposed.term == context->view.hard_state.term;
@@ -66,7 +74,8 @@ bool context_is_in_flight(const struct node_context *context, struct raft_entry_
 bool context_may_propose(const struct node_context *context, struct raft_entry_id before)
 {
     return context_is_leader(context) && context->view.is_term_committed &&
-           !context->is_handing_over && !context_is_in_flight(context, before);
+           !context_is_below_serving_level(context) && !context->is_handing_over &&
+           !context_is_in_flight(context, before);
 }
 
 void context_retry_later(struct node_context *context)

@@ -78,6 +78,9 @@ struct node_context {
     /* The state has all writes that were acknowledged by then; 0: unknown. */
     uint64_t current_as_of_ms;
 
+    /* Written by level_request.h. */
+    char level_obstacle[192]; /* why the leader last refused to raise the feature level, or "" */
+
     /* Written by quota.h. */
     uint64_t state_size;  /* the size that counts against max-state-size */
     uint64_t data_size;   /* state_size without the key history, which shrinks to make room */
@@ -87,7 +90,6 @@ struct node_context {
     /* Any module may set or increase these. */
     uint64_t retry_at_ms;      /* see context_retry_later() */
     bool awaits_initial_token; /* acl-initial-token-file is set, and ACLs are not bootstrapped */
-    bool is_new_cluster;       /* the cluster has yet to enable key history; see history_upkeep.h */
     bool awaits_history;  /* a new cluster is about to enable key history, and writes wait for it */
     bool is_status_stale; /* the event loop must publish the status again */
     bool is_turn_due;     /* the event loop must run again without waiting */
@@ -115,6 +117,9 @@ bool context_is_joining(const struct node_context *context);
 
 /* Whether an entry of the current term is applied, so that the state includes the writes of all earlier leaders. */
 bool context_has_applied_earlier_terms(const struct node_context *context);
+
+/* Whether the applied feature level is below RK_FEATURE_LEVEL_MIN. The node is then not ready, and holds its clients' writes. */
+bool context_is_below_serving_level(const struct node_context *context);
 
 /* Whether `proposed` is of the current term and not applied yet. */
 bool context_is_in_flight(const struct node_context *context, struct raft_entry_id proposed);

@@ -186,7 +186,6 @@ static void perform_write(struct consensus *consensus, const struct attachments 
         }
         append_entry(consensus, entry, job->blocks[i], is_own);
     }
-    job->feature_level = sm_feature_level(consensus->context->sm);
     node_log_submit(consensus->log, job);
 }
 

@@ -1,6 +1,5 @@
 #include "node/leader/check_expiry.h"
 
-#include "base/feature_levels.h"
 #include "base/log.h"
 #include "base/min.h"
 #include "node/leader/host_liveness.h"
@@ -419,12 +418,10 @@ static void schedule_clock_entry(struct check_expiry *expiry)
                              (interval_ms > CLOCK_ENTRY_MS_MIN ? interval_ms : CLOCK_ENTRY_MS_MIN);
 }
 
-/* Whether to log the removal clocks. This never raises the feature level, which would prevent a downgrade. */
 static bool needs_removal_clock(const struct check_expiry *expiry)
 {
-    return (expiry->timers.carried_count > 0 || expiry->clock.outage_ms > 0 ||
-            expiry->silence.outage_ms > 0) &&
-           sm_feature_level(expiry->context->sm) >= REMOVAL_CLOCK_LEVEL;
+    return expiry->timers.carried_count > 0 || expiry->clock.outage_ms > 0 ||
+           expiry->silence.outage_ms > 0;
 }
 
 /* When the clocks must next be logged; UINT64_MAX if no timer or outage needs that. */

@@ -136,8 +136,8 @@ static uint64_t duration_ms(const struct registry_item *check, uint8_t tag)
     return (registry_number(&check->record, tag) + NS_PER_MS - 1) / NS_PER_MS;
 }
 
-/* A proxy registers a very long TTL, because an older leader would make the check, and thus all instances of the host,
- * critical. This version removes the check instead, which ends only its sessions. */
+/* The TTL that a proxy registers does not count. Its check is removed instead of becoming critical, which would make all instances
+ * of the host critical. That ends only its sessions. */
 static bool is_of_proxy(const struct registry_item *check)
 {
     return rk_bytes_equal_text(check->id, PROXY_CHECK);

@@ -1,7 +1,6 @@
 #include "node/leader/dead_machines.h"
 
 #include "base/equal.h"
-#include "base/feature_levels.h"
 #include "base/log.h"
 #include "base/min.h"
 #include "base/net/local_proxy.h"
@@ -16,8 +15,6 @@ enum {
     NEIGHBORS_MAX = 16, /* hosts with one address that are examined */
     TURN_MAX = 32,      /* hosts that one iteration examines */
     RETRY_MS = 100,
-    /* Older members store marks, but never remove one. No entry here raises the cluster to this level. */
-    DEAD_MARKS_LEVEL = SM_QUEUES_LEVEL,
 };
 
 void dead_machines_open(struct dead_machines *machines, struct proposals *proposals)
@@ -179,8 +176,8 @@ void dead_machines_applying(struct dead_machines *machines, struct raft_entry_id
 
 /* -- successors -- */
 
-/* The notes are "LOCAL via SOURCE, BOOT". Two boots cannot have one address at the same time, except behind NAT. The notes of an
- * older proxy lack the end of the boot. */
+/* The notes are "LOCAL via SOURCE, BOOT". Two boots cannot have one address at the same time, except behind NAT. Stored notes may
+ * lack the end of the boot. */
 static bool is_successor(struct rk_bytes address, struct rk_bytes old, struct rk_bytes notes)
 {
     struct rk_buf place;
@@ -313,9 +310,7 @@ static bool host_examine(struct dead_machines *machines, struct rk_bytes node)
     if (registry_proxy_check_get(&root, node, &proxy)) {
         removals_write(&root, node, &bytes);
         command.reports = rk_buf_bytes(&bytes);
-    } else if (sm_feature_level(proposals->context->sm) >= DEAD_MARKS_LEVEL ||
-               feature_support(proposals->context, proposals->peers, DEAD_MARKS_LEVEL) ==
-                   FEATURE_SUPPORTED) {
+    } else {
         marks_write(machines, node, &bytes);
         command =
             (struct sm_command){.type = SM_COMMAND_CATALOG_REGISTER,

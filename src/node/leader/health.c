@@ -225,7 +225,7 @@ static void propose_handovers(struct node_health *health, struct rk_bytes items)
     }
 }
 
-/* A command may be rejected, for example because an older member cannot read it. The next scan retries it. */
+/* A command may be rejected, for example because the disks are full. The next scan retries it. */
 static void propose(struct node_health *health, const struct scan *scan)
 {
     if (scan->handovers.size > 0) {
@@ -256,7 +256,6 @@ void health_turn(struct node_health *health)
     if (context->now_ms < health_deadline_ms(health)) {
         return;
     }
-    health->feature_level = sm_feature_level(context->sm);
     struct scan scan = {.context = context,
                         .peers = health->proposals->peers,
                         .resumed_ms = health->resumed_ms,
@@ -273,13 +272,6 @@ void health_turn(struct node_health *health)
 
 uint64_t health_deadline_ms(const struct node_health *health)
 {
-    const struct node_context *context = health->proposals->context;
-
-    if (!context_may_propose(context, health->proposed)) {
-        return UINT64_MAX;
-    }
-    /* Rescan as soon as the feature level changes. In a new cluster, this adds the members to the catalog
-     * ahead of the client writes that also waited for that level. */
-    return sm_feature_level(context->sm) != health->feature_level ? context->now_ms
-                                                                  : health->due_ms;
+    return context_may_propose(health->proposals->context, health->proposed) ? health->due_ms
+                                                                             : UINT64_MAX;
 }

@@ -26,7 +26,6 @@ struct node_health {
     struct proposals *proposals;   /* borrowed */
     struct raft_entry_id proposed; /* the latest entry */
     uint64_t due_ms;               /* the time of the next scan */
-    uint32_t feature_level;        /* the cluster's, at the latest scan */
     uint64_t last_turn_ms;
     uint64_t resumed_ms; /* the end of this node's latest stall */
 };

@@ -3,7 +3,7 @@
 #include "base/assert.h"
 #include "base/log.h"
 
-enum { RETRY_MS = 20 }; /* the first attempt usually only raises the feature level */
+enum { RETRY_MS = 20 };
 
 uint64_t initial_token_deadline_ms(const struct initial_token *initial)
 {

@@ -1,17 +1,13 @@
 #include "node/leader/token_purge.h"
 
-#include "base/feature_levels.h"
 #include "node/peer/member_clocks.h"
 
 enum { SLICE_TOKENS = 512, SLICE_PAUSE_MS = 50, SCAN_PAUSE_MS = 1000 };
 
 uint64_t token_purge_deadline_ms(const struct token_purge *purge)
 {
-    const struct node_context *context = purge->proposals->context;
-    const bool is_active = context_may_propose(context, purge->proposed) &&
-                           sm_feature_level(context->sm) >= ACL_EXTENDED_LEVEL;
-
-    return is_active ? purge->due_ms : UINT64_MAX;
+    return context_may_propose(purge->proposals->context, purge->proposed) ? purge->due_ms
+                                                                           : UINT64_MAX;
 }
 
 /* Returns the number of invalid tokens that it stored in `found`. */

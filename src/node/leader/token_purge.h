@@ -2,7 +2,7 @@
  *
  * Such tokens are already invalid, so removing them is not urgent. The leader scans the tokens in slices, which needs
  * no index in the replicated state. It scans again only after an ACL change or after the next token has expired.
- * It does nothing below feature level 6, or while a quorum does not confirm its clock (member_clocks.h).
+ * It does nothing while a quorum does not confirm its clock (member_clocks.h).
  *
  * Thread: the node thread. */
 #ifndef RK_NODE_LEADER_TOKEN_PURGE_H

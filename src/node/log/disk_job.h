@@ -34,7 +34,6 @@ struct disk_job {
     struct raft_entry *entries;     /* write.entries points here */
     struct block **blocks;
     uint32_t blocks_count;
-    uint32_t feature_level; /* level of the applied state */
 
     uint64_t took_us; /* all but DISK_WRITE: how long the job occupied the disk thread */
 

@@ -75,7 +75,6 @@ static void run_writes(struct disk_work *work, struct disk_job *const *jobs, uin
     for (uint32_t i = 0; i < count; i++) {
         writes[i] = &jobs[i]->write;
     }
-    work->store->feature_level = jobs[count - 1]->feature_level;
     measure_begin(work, jobs, count, began_us);
     if (work->failed == RK_OK) {
         work->failed = log_store_write(work->store, writes, count);

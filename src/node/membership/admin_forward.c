@@ -42,7 +42,7 @@ static void encode(const struct client_request *request, const struct wire_envel
         .body = http->body,
     };
 
-    /* This node needs the body of the leader's response for its length, and 0.4.0 rejects HEAD. */
+    /* This node needs the body of the leader's response for its length. */
     const char *method = http->method == HTTP_HEAD ? "GET" : http->method_name;
     RK_ASSERT(strlen(method) <= WIRE_METHOD_SIZE_MAX);
     memcpy(admin.method, method, strlen(method) + 1);

@@ -8,20 +8,14 @@
 enum {
     /* Members that share a file system notice one after another that it is full. */
     SETTLE_MS = 500,
-    /* Gives a member that is known to have room the first chance. */
-    UNKNOWN_SETTLE_MS = 1500,
     RETRY_TIMEOUTS = 2, /* the Raft core abandons a transfer after one sync_timeout_ms */
 };
 
-/* A member of 0.4.0 or earlier reports nothing. It never hands over either, so trying it cannot start a circle. */
 static bool may_have_room(const struct disk_handover *handover, const struct node_context *context,
                           const struct peer *peer)
 {
-    if (peer == NULL || (peer->disk != WIRE_DISK_HAS_ROOM && peer->disk != WIRE_DISK_UNKNOWN)) {
-        return false;
-    }
-    const uint64_t settle_ms = peer->disk == WIRE_DISK_HAS_ROOM ? SETTLE_MS : UNKNOWN_SETTLE_MS;
-    return peer->disk_reported_ms >= handover->full_since_ms + settle_ms &&
+    return peer != NULL && peer->disk == WIRE_DISK_HAS_ROOM &&
+           peer->disk_reported_ms >= handover->full_since_ms + SETTLE_MS &&
            context->now_ms < peer->disk_reported_ms + context->options->election_timeout_ms;
 }
 

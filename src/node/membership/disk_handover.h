@@ -1,7 +1,7 @@
 /* disk_handover.h -- a leader whose disk is nearly full transfers its leadership to a voter that has room.
  *
  * Such a leader proposes little (node/propose/disk_room.h), so it would stop writes in the whole cluster. The target
- * must have the whole log and must have reported room recently, or be too old to report anything. Leadership
+ * must have the whole log and must have reported room recently. Leadership
  * therefore stays where it is if all other disks are known to be full.
  *
  * Thread: the node thread. */

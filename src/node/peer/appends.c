@@ -283,7 +283,8 @@ void appends_pump(struct transport *transport, struct peer *peer)
 {
     const struct node_context *context = transport->context;
     struct appends *appends = &peer->appends;
-    bool may_continue = true;
+    /* Entries wait for the first response of the peer, which shows whether it is too old for them. */
+    bool may_continue = peer->feature_level != 0;
 
     if (appends->queue.count > 0 && !peer_health_may_send_bulk(&peer->health, context->now_ms)) {
         appends->is_unreachable_due = true; /* a heartbeat response ends the backoff */

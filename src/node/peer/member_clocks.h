@@ -31,7 +31,7 @@ struct member_clock {
     } window;
 };
 
-/* Takes the time in the response to a heartbeat that was sent at `sent_ms`. Older members report 0. Logs when the
+/* Takes the time in the response to a heartbeat that was sent at `sent_ms`. Logs when the
  * member's clock begins or ceases to differ from this node's. */
 void member_clocks_on_response(struct node_peers *peers, struct node_context *context,
                                struct peer *peer, uint64_t sent_ms, uint64_t wall_ms);

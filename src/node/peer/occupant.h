@@ -14,7 +14,7 @@ enum occupant_report {
 };
 
 struct occupant {
-    uint64_t process;  /* the last that answered; 0: none yet, or release 0.4.0 or earlier */
+    uint64_t process;  /* the last that answered; 0: none yet */
     uint64_t checks;   /* finished so far, one at a time */
     uint64_t failures; /* consecutive checks without an answer */
     bool is_answering; /* the member answered the latest check */

@@ -73,7 +73,7 @@ struct peer {
     /* A hash bit for each reason logged since the last valid response. */
     uint32_t refusals_reported;
     bool is_foreign;                 /* it reported another cluster ID in this handshake round */
-    uint32_t feature_level;          /* the highest that it can read; 0: not reported yet */
+    uint32_t feature_level;          /* the highest that it supports; 0: not reported yet */
     uint8_t encryption;              /* the enum encryption_state that it last reported */
     uint64_t findings;               /* the findings_summary() that it last reported; 0: none */
     char failure[NODE_FAILURE_SIZE]; /* why a request failed since its last valid response, or "" */
@@ -83,7 +83,6 @@ struct peer {
     /* Index at which this leader found it diverged, until it confirms. */
     raft_index found_to_differ;
     bool is_repair_wanted; /* an operator has requested a repair */
-    bool is_age_reported;  /* its feature level has been logged as too low to join */
     struct node_sending sending;
     uint32_t snapshots_refused; /* consecutive snapshots that it could not install */
     uint64_t snapshot_retry_ms; /* earliest time of the next snapshot */

@@ -5,6 +5,7 @@
 #include "base/heap.h"
 #include "base/min.h"
 #include "node/common/completions.h"
+#include "node/peer/peer_level.h"
 #include "node/peer/peer_trust.h"
 #include "node/peer/peers.h"
 #include "node/peer/replica_check.h"
@@ -77,7 +78,7 @@ enum rk_status transport_post(struct transport *transport, struct outgoing *requ
 {
     const struct peer *peer = peers_find(transport->peers, request->peer);
 
-    if (peer == NULL) {
+    if (peer == NULL || peer_level_is_too_low(transport->context, peer)) {
         rk_buf_done(body);
         return RK_INVALID;
     }
@@ -261,11 +262,13 @@ static const char *refusal(struct transport *transport, const struct wire_envelo
     };
     const char *reason = peer_trust_refusal(context, &sender, envelope, may_be_unrecorded);
 
-    if (reason == NULL && peer != NULL && peer->feature_level != envelope_feature_level(envelope)) {
-        peer->feature_level = envelope_feature_level(envelope);
-        context->is_status_stale = true;
+    if (reason != NULL) {
+        return reason;
     }
-    return reason;
+    if (peer != NULL) {
+        peer_level_note(context, peer, envelope);
+    }
+    return peer_level_refusal(context, envelope);
 }
 
 const char *transport_refusal(struct transport *transport, const struct wire_envelope *envelope)

@@ -5,7 +5,6 @@
 #ifndef RK_NODE_PEER_TRANSPORT_H
 #define RK_NODE_PEER_TRANSPORT_H
 
-#include "base/feature_levels.h"
 #include "http/server.h"
 #include "network/link.h"
 #include "network/wire.h"
@@ -26,6 +25,7 @@ enum outgoing_type {
     OUTGOING_SNAPSHOT,
     OUTGOING_MONITOR,
     OUTGOING_COPY_CHECK,
+    OUTGOING_LEVEL,
 };
 
 /* A request in flight, with what is needed to handle its response. It is the link's cookie. */
@@ -130,11 +130,5 @@ const char *transport_message_refusal(struct transport *transport,
 
 /* During bootstrap, records the sender's incarnation for the first configuration. */
 void transport_note_sender(struct transport *transport, const struct wire_envelope *envelope);
-
-/* The highest feature level that the sender can read. */
-static inline uint32_t envelope_feature_level(const struct wire_envelope *envelope)
-{
-    return envelope->feature_level > 0 ? envelope->feature_level : RK_FEATURE_LEVEL_FIRST;
-}
 
 #endif

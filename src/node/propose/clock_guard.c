@@ -1,7 +1,6 @@
 #include "node/propose/clock_guard.h"
 
 #include "base/clock.h"
-#include "base/feature_levels.h"
 #include "node/common/command_frame.h"
 #include "statemachine/sm.h"
 #include "statemachine/versions/timeline.h"
@@ -58,15 +57,6 @@ static bool has_wrong_expiry(const struct node_context *context, const struct no
     return is_wrong;
 }
 
-/* Any of the commands that are not applied yet may add a token before this one. */
-static bool may_evict_token(const struct node_context *context, uint32_t batch_count)
-{
-    const uint64_t unapplied_count = context->view.last.index - context->last_applied + batch_count;
-
-    return acl_count(sm_registry(context->sm).rows, ACL_TOKENS) + unapplied_count >=
-           ACL_BASIC_TOKENS_MAX;
-}
-
 static bool stores_acl_object(uint8_t type)
 {
     return type == SM_COMMAND_ACL_SET || type == SM_COMMAND_ACL_LOGIN ||
@@ -78,15 +68,11 @@ static bool stores_acl_object(uint8_t type)
 
 /* Returns the time up to which the command may delete versions, or 0. Once the timeline has begun, a step of the clock
  * ages no version. */
-static uint64_t history_sweep_ms(const struct node_context *context,
-                                 const struct sm_command_versions_config *config)
+static uint64_t history_sweep_ms(const struct node_context *context)
 {
     const struct sm_root root = sm_view(context->sm);
     struct timeline timeline;
 
-    if (root.feature_level < SM_TIMELINE_LEVEL) {
-        return (config->fields & SM_VERSIONS_FIELD_VERSIONS) != 0 ? config->wall_ms : 0;
-    }
     /* Any change would begin the timeline at the history's time, which a wrong clock may have left in the future. */
     timeline_read(root.versions.notes, &timeline);
     return root.versions.state.is_enabled && timeline.count == 0 ? root.versions.state.wall_ms : 0;
@@ -102,7 +88,7 @@ static const char *deletion_refusal(uint64_t time_ms, uint64_t confirmed_ms)
 }
 
 const char *clock_guard_refusal(const struct node_context *context, const struct node_peers *peers,
-                                uint32_t batch_count, struct rk_bytes command)
+                                struct rk_bytes command)
 {
     const uint8_t type = command_inner_type(command);
     struct acl_item token = {.table = ACL_TOKENS};
@@ -113,11 +99,10 @@ const char *clock_guard_refusal(const struct node_context *context, const struct
         return NULL;
     }
     if (decoded.type == SM_COMMAND_ONCE) {
-        return clock_guard_refusal(context, peers, batch_count, decoded.once.command);
+        return clock_guard_refusal(context, peers, decoded.once.command);
     }
     if (type == SM_COMMAND_VERSIONS_CONFIG) {
-        return deletion_refusal(history_sweep_ms(context, &decoded.versions_config),
-                                clock_guard_majority_ms(context, peers));
+        return deletion_refusal(history_sweep_ms(context), clock_guard_majority_ms(context, peers));
     }
     if (decoded.acl.table != ACL_TOKENS || decoded.acl.index != 0 ||
         !acl_record_read(decoded.acl.record, &token)) {
@@ -127,8 +112,5 @@ const char *clock_guard_refusal(const struct node_context *context, const struct
         return "cannot issue a token that expires: the clock of this node is wrong; use another "
                "node";
     }
-    return type == SM_COMMAND_ACL_SET && may_evict_token(context, batch_count)
-               ? deletion_refusal(acl_token_ms(&token, ACL_TOKEN_CREATED),
-                                  member_clocks_confirmed_ms(peers, context))
-               : NULL;
+    return NULL;
 }

@@ -1,8 +1,7 @@
 /* clock_guard.h -- keeps a wrong clock from destroying data through a client's write.
  *
  * Some commands carry a time from the member that received the request. A new token expires at that time plus its TTL.
- * Two commands of older feature levels delete what has expired by then: ACL_SET replaces an expired token if the table
- * is full, and VERSIONS_CONFIG starts a sweep of the key history.
+ * A change to the settings of a key history from before feature level 9 may delete the versions that have expired by then.
  *
  * Thread: the node thread. Only the leader may call these functions. */
 #ifndef RK_NODE_PROPOSE_CLOCK_GUARD_H
@@ -14,9 +13,8 @@
 uint64_t clock_guard_majority_ms(const struct node_context *context,
                                  const struct node_peers *peers);
 
-/* Returns why the valid `command` must be rejected, or NULL. `batch_count` is the number of admitted commands that are
- * not in the log yet. */
+/* Returns why the valid `command` must be rejected, or NULL. */
 const char *clock_guard_refusal(const struct node_context *context, const struct node_peers *peers,
-                                uint32_t batch_count, struct rk_bytes command);
+                                struct rk_bytes command);
 
 #endif

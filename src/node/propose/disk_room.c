@@ -16,7 +16,7 @@ struct voters {
 static enum disk_room room_of(uint8_t disk)
 {
     switch (disk) {
-    case WIRE_DISK_UNKNOWN: /* 0.4.0 and earlier report nothing */
+    case WIRE_DISK_UNKNOWN: /* it has not responded to a heartbeat yet */
     case WIRE_DISK_HAS_ROOM:
         return DISK_ROOM_ALL;
     case WIRE_DISK_TAKES_UPKEEP:

@@ -1,7 +1,5 @@
 #include "node/propose/proposals.h"
 
-#include <stdio.h>
-
 #include "base/clock.h"
 #include "base/le.h"
 #include "base/net/local_proxy.h"
@@ -10,7 +8,6 @@
 #include "node/peer/transport.h"
 #include "node/propose/clock_guard.h"
 #include "node/propose/disk_room.h"
-#include "statemachine/feature.h"
 #include "statemachine/image/restore.h"
 
 enum { SHARED_BLOCK_SIZE = 32 << 10, SHARED_FRAME_SIZE_MAX = 2 << 10 };
@@ -44,10 +41,10 @@ void proposals_reject(struct proposals *proposals, struct origin origin, enum rk
     }
     sm_result_init(&error);
     if (status == RK_BEHIND) {
-        rk_buf_append_text(&error.body, proposals->feature.reason);
+        rk_buf_append_text(&error.body, proposals->refusal);
     } else if (status == RK_QUOTA) {
         rk_buf_append_text(&error.body, quota_reason(&proposals->quota, proposals->context));
-        /* Older members reject a response with an unknown status, but relay the text of this one. */
+        /* The peer protocol has no RK_QUOTA, and relays a text only with RK_BEHIND. */
         status = origin.type == ORIGIN_FORWARD ? RK_BEHIND : RK_QUOTA;
     }
     origin_done(proposals->context, origin, status, &error);
@@ -180,33 +177,6 @@ static struct raft_entry_id propose_alone(struct proposals *proposals, struct rk
 
 /* -- admission -- */
 
-static void raise_feature_level(struct proposals *proposals, uint32_t level)
-{
-    const struct sm_command command = {.type = SM_COMMAND_FEATURE_LEVEL,
-                                       .feature_level.level = level};
-    struct rk_buf frame = command_frame(&command);
-
-    proposals->feature.proposed = propose_alone(proposals, &frame);
-    if (proposals->feature.proposed.index != 0) {
-        rk_log(RK_LOG_INFO, "feature", "level_raised", RK_U64("level", level),
-               RK_U64("index", proposals->feature.proposed.index), RK_END);
-    }
-    rk_buf_done(&frame);
-}
-
-static enum rk_status admit_feature_level(struct proposals *proposals, const struct rk_buf *frame)
-{
-    uint32_t raise_to = 0;
-    const enum rk_status status =
-        feature_admit(&proposals->feature, proposals->context, proposals->peers,
-                      rk_frame_body(rk_buf_bytes(frame)), &raise_to);
-
-    if (raise_to != 0) {
-        raise_feature_level(proposals, raise_to);
-    }
-    return status;
-}
-
 /* Sets the write's timestamp from the leader, so that the key history uses one clock. Small differences
  * are ignored, to avoid recomputing the checksum. */
 static void correct_write_time(const struct proposals *proposals, struct rk_buf *frame)
@@ -237,20 +207,14 @@ static bool has_missed_deadline(const struct proposals *proposals, const struct 
                cluster_time_ms(&proposals->consensus->log->time, proposals->context->now_ms));
 }
 
-/* RK_BEHIND is the only status whose text all versions relay to the client. */
+/* RK_BEHIND is the only status whose text a follower relays to the client. */
 static enum rk_status admit_time(struct proposals *proposals, const struct rk_buf *frame)
 {
-    const char *refusal =
-        has_missed_deadline(proposals, frame)
-            ? "the write has missed its deadline"
-            : clock_guard_refusal(proposals->context, proposals->peers, proposals->count,
-                                  rk_frame_body(rk_buf_bytes(frame)));
-
-    if (refusal == NULL) {
-        return RK_OK;
-    }
-    (void)snprintf(proposals->feature.reason, sizeof(proposals->feature.reason), "%s", refusal);
-    return RK_BEHIND;
+    proposals->refusal = has_missed_deadline(proposals, frame)
+                             ? "the write has missed its deadline"
+                             : clock_guard_refusal(proposals->context, proposals->peers,
+                                                   rk_frame_body(rk_buf_bytes(frame)));
+    return proposals->refusal == NULL ? RK_OK : RK_BEHIND;
 }
 
 /* Renewals have a reserve. It is large, because after an election every instance of a fleet needs an entry. */
@@ -304,16 +268,14 @@ enum rk_status proposals_add(struct proposals *proposals, struct rk_buf *frame,
     if (status != RK_OK || withhold_locks(proposals, frame, origin, &status)) {
         return status;
     }
-    if (context->awaits_history) {
+    if (context_is_below_serving_level(context) || context->awaits_history) {
         return RK_NOT_LEADER;
     }
-    feature_fall_back(context, proposals->peers, frame);
     correct_write_time(proposals, frame);
     if (is_backlog_full(proposals, frame)) {
         return RK_BUSY;
     }
-    status = admit_feature_level(proposals, frame);
-    status = status == RK_OK ? admit_time(proposals, frame) : status;
+    status = admit_time(proposals, frame);
     origin.growth = charge.growth;
     status = status == RK_OK ? enqueue(proposals, frame, origin) : status;
     if (status == RK_OK && charge.is_exchange) {
@@ -327,12 +289,9 @@ enum rk_status proposals_add(struct proposals *proposals, struct rk_buf *frame,
 struct raft_entry_id proposals_add_own(struct proposals *proposals,
                                        const struct sm_command *command)
 {
-    struct raft_entry_id id = {.index = 0};
     struct rk_buf frame = command_frame(command);
+    const struct raft_entry_id id = propose_alone(proposals, &frame);
 
-    if (admit_feature_level(proposals, &frame) == RK_OK) {
-        id = propose_alone(proposals, &frame);
-    }
     rk_buf_done(&frame);
     return id;
 }
@@ -358,8 +317,6 @@ enum rk_status proposals_add_membership(struct proposals *proposals,
     membership_encode(membership, &frame);
     rk_frame_end(&frame, begin);
     RK_ASSERT(!frame.overflowed);
-    RK_ASSERT(feature_level_of_config(rk_frame_body(rk_buf_bytes(&frame))) <=
-              sm_feature_level(proposals->context->sm));
     membership_to_raft(membership, &config);
 
     struct raft_entry entry = {

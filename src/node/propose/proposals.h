@@ -8,7 +8,6 @@
 #include "node/consensus/consensus.h"
 #include "node/log/block.h"
 #include "node/peer/peers.h"
-#include "node/propose/feature_level.h"
 #include "node/propose/lost_locks.h"
 #include "node/propose/outcomes.h"
 #include "node/propose/pending.h"
@@ -32,7 +31,7 @@ struct proposals {
 
     struct outcomes outcomes;
     struct client_list returned; /* clients' writes that were not appended; writes.h retries them */
-    struct node_feature feature;
+    const char *refusal;         /* the static error text of the latest RK_BEHIND */
     struct node_quota quota;
     struct restore_gate restore_gate;
     struct lost_locks lost_locks;
@@ -44,7 +43,7 @@ void proposals_close(struct proposals *proposals);
 /* Admits the command in `frame` to the next batch and takes over the frame. On error the frame stays
  * the caller's, who passes the status to proposals_reject().
  * A command that lost_locks.h refuses gets its result at once, which counts as RK_OK.
- * Errors: RK_NOT_LEADER (retry later), RK_BEHIND (a member cannot read the command, or see clock_guard.h),
+ * Errors: RK_NOT_LEADER (retry later), RK_BEHIND (a missed deadline, or see clock_guard.h),
  * RK_QUOTA, RK_BUSY, RK_FULL, and those of restore_gate_admit(). */
 RK_MUST_USE enum rk_status proposals_add(struct proposals *proposals, struct rk_buf *frame,
                                          struct origin origin);

@@ -22,7 +22,7 @@ enum {
 
 /* -- the limit -- */
 
-/* Members that have not reported a limit, such as older versions, do not count. */
+/* Members that have not reported a limit do not count. */
 static struct wire_quota smallest_limit(const struct node_context *context,
                                         const struct node_peers *peers)
 {

@@ -31,36 +31,24 @@ static void put_back(struct client_list *queue, struct client_list *writes)
     client_list_move(queue, writes);
 }
 
-/* Moves writes from `queue` to `outgoing` until the batch is full. Rejects those that the leader is too old
- * to read. */
-static void fill_batch(struct proposals *proposals, struct client_list *queue,
-                       struct wire_forward *batch, struct outgoing *outgoing)
+/* Moves writes from `queue` to `outgoing` until the batch is full. */
+static void fill_batch(struct client_list *queue, struct wire_forward *batch,
+                       struct outgoing *outgoing)
 {
     size_t bytes = 0;
 
     while (queue->first != NULL && batch->count < RK_FORWARD_ITEMS_MAX &&
            bytes < FORWARD_BYTES_MAX) {
         struct client_request *request = client_list_pop(queue);
-        feature_fall_back(proposals->context, proposals->peers, &request->frame);
-        const struct rk_bytes frame = rk_buf_bytes(&request->frame);
-        if (!feature_may_forward(&proposals->feature, proposals->context, proposals->peers,
-                                 rk_frame_body(frame))) {
-            proposals_reject(proposals, (struct origin){.type = ORIGIN_CLIENT, .client = request},
-                             RK_BEHIND);
-            continue;
-        }
-        batch->payloads[batch->count++] = (struct rk_bytes){
-            .data = frame.data + RK_FRAME_HEADER_SIZE,
-            .size = frame.size - RK_FRAME_HEADER_SIZE,
-        };
-        bytes += frame.size;
+        batch->payloads[batch->count++] = command_frame_payload(&request->frame);
+        bytes += request->frame.size;
         outgoing->is_repeated |= request->is_repeated;
         client_list_push(&outgoing->items, request);
     }
 }
 
 /* Returns false if the batch could not be sent; its writes are then queued again. */
-static bool send_batch(struct forwards *forwards, bool is_large)
+static bool send_batch(struct forwards *forwards, struct client_list *queue, bool is_large)
 {
     const struct node_context *context = forwards->proposals->context;
     struct transport *transport = forwards->proposals->consensus->transport;
@@ -69,42 +57,61 @@ static bool send_batch(struct forwards *forwards, bool is_large)
     struct outgoing request = {
         .type = OUTGOING_FORWARD, .peer = context->view.leader, .is_large = is_large};
     struct wire_forward *batch = rk_heap_zalloc(1, sizeof(*batch));
-    enum rk_status status = RK_OK;
     struct rk_buf body;
 
     batch->envelope = transport_envelope(transport, request.peer);
-    fill_batch(forwards->proposals, queue_of(forwards, is_large), batch, &request);
-    if (batch->count > 0) {
-        rk_buf_init(&body, RK_PEER_BODY_SIZE_MAX);
-        wire_encode_forward(batch, &body);
-        const uint32_t timeout_ms = batch_timeout_ms(context, body.size) + held_ms;
-        status = transport_post(transport, &request, LINK_BULK, "/raft/forward", &body, timeout_ms);
-        if (status == RK_OK) {
-            forwards->in_flight[is_large]++;
-        } else {
-            put_back(queue_of(forwards, is_large), &request.items);
-        }
+    fill_batch(queue, batch, &request);
+    rk_buf_init(&body, RK_PEER_BODY_SIZE_MAX);
+    wire_encode_forward(batch, &body);
+    const uint32_t timeout_ms = batch_timeout_ms(context, body.size) + held_ms;
+    const enum rk_status status =
+        transport_post(transport, &request, LINK_BULK, "/raft/forward", &body, timeout_ms);
+    if (status == RK_OK) {
+        forwards->in_flight[is_large]++;
+    } else {
+        put_back(queue, &request.items);
     }
     rk_heap_free(batch);
     return status == RK_OK;
 }
 
-static bool send_batches(struct forwards *forwards, bool is_large, uint32_t in_flight_max)
+static bool send_batches(struct forwards *forwards, struct client_list *queue, bool is_large)
 {
-    while (queue_of(forwards, is_large)->count > 0 &&
-           forwards->in_flight[is_large] < in_flight_max) {
-        if (!send_batch(forwards, is_large)) {
+    const uint32_t in_flight_max = is_large ? FORWARDS_LARGE_MAX : FORWARDS_MAX;
+
+    while (queue->count > 0 && forwards->in_flight[is_large] < in_flight_max) {
+        if (!send_batch(forwards, queue, is_large)) {
             return false;
         }
     }
     return true;
 }
 
+/* The other members rely on this one for its share of the health checks, even while it holds the writes of its clients. */
+static void send_check_reports(struct forwards *forwards)
+{
+    struct client_list reports = {0};
+
+    for (uint32_t count = forwards->small->count; count > 0; count--) {
+        struct client_request *request = client_list_pop(forwards->small);
+        const bool is_report = command_frame_is_member_report(&request->frame);
+        client_list_push(is_report ? &reports : forwards->small, request);
+    }
+    (void)send_batches(forwards, &reports, false);
+    put_back(forwards->small, &reports);
+}
+
 void forwards_turn(struct forwards *forwards)
 {
-    if (context_may_retry(forwards->proposals->context) &&
-        send_batches(forwards, false, FORWARDS_MAX)) {
-        (void)send_batches(forwards, true, FORWARDS_LARGE_MAX);
+    const struct node_context *context = forwards->proposals->context;
+
+    if (!context_may_retry(context)) {
+        return;
+    }
+    if (context_is_below_serving_level(context)) {
+        send_check_reports(forwards);
+    } else if (send_batches(forwards, queue_of(forwards, false), false)) {
+        (void)send_batches(forwards, queue_of(forwards, true), true);
     }
 }
 

@@ -28,7 +28,7 @@ struct forwards {
 
 /* -- on a follower -- */
 
-/* Sends queued writes to the leader, up to the limits on batches in flight. */
+/* Sends queued writes to the leader, up to the limits on batches in flight. See also context_is_below_serving_level(). */
 void forwards_turn(struct forwards *forwards);
 
 /* Takes the result of a batch. Each write is completed, or returns to the front of its queue. */

@@ -57,7 +57,7 @@ void write_router_submit(struct write_router *router, struct rk_buf *frame, stru
         status = ttl_updates_add(&router->ttl_updates, frame, origin);
     } else if (type == SM_COMMAND_ACL_BOOTSTRAP) {
         status = acl_bootstrap_add(&router->acl_bootstrap, frame, origin);
-    } else if (*rk_frame_body(rk_buf_bytes(frame)).data == SM_COMMAND_CHECK_REPORT) {
+    } else if (command_frame_is_member_report(frame)) {
         status = submit_report(router, frame, origin);
     } else {
         status = proposals_add(router->proposals, frame, origin);

@@ -5,6 +5,7 @@
 
 #include "base/feature_levels.h"
 #include "base/heap.h"
+#include "base/min.h"
 #include "node/common/command_frame.h"
 #include "node/common/completions.h"
 #include "node/propose/proposals.h"
@@ -108,31 +109,13 @@ void restore_begin(struct node_restore *restore, struct client_request *request)
     submit_job(restore, SNAP_CHECK);
 }
 
-/* The type determines the feature level that all members must support before the records reach the log. */
-static enum sm_command_type begin_type(const struct backup_summary *summary, bool keeps_tokens)
-{
-    if (summary->feature_level >= SM_RESTORE_CARRIES_LEVEL) {
-        return keeps_tokens ? SM_COMMAND_RESTORE_BEGIN_N_KEEP : SM_COMMAND_RESTORE_BEGIN_N;
-    }
-    if (summary->feature_level >=
-        SM_VERSIONS_LEVEL) { /* level 8 stores the same records as level 7 */
-        return keeps_tokens ? SM_COMMAND_RESTORE_BEGIN_7_KEEP : SM_COMMAND_RESTORE_BEGIN_7;
-    }
-    if (summary->feature_level >= ACL_EXTENDED_LEVEL) {
-        return keeps_tokens ? SM_COMMAND_RESTORE_BEGIN_6_KEEP : SM_COMMAND_RESTORE_BEGIN_6;
-    }
-    if (keeps_tokens) {
-        return SM_COMMAND_RESTORE_BEGIN_KEEP_TOKENS;
-    }
-    return summary->has_registry ? SM_COMMAND_RESTORE_BEGIN_REGISTRY : SM_COMMAND_RESTORE_BEGIN;
-}
-
 static void send_begin(struct node_restore *restore)
 {
     struct restore_progress *progress = &restore->progress;
     const struct backup_summary *summary = &progress->source->summary;
-    struct sm_command command = {.type =
-                                     begin_type(summary, progress->request->restore->keeps_tokens)};
+    struct sm_command command = {.type = progress->request->restore->keeps_tokens
+                                             ? SM_COMMAND_RESTORE_BEGIN_N_KEEP
+                                             : SM_COMMAND_RESTORE_BEGIN_N};
 
     progress->records_count = summary->restored_count;
     command.restore = (struct sm_command_restore){.id = progress->id,
@@ -176,6 +159,15 @@ void restore_checked(struct node_restore *restore, const struct snap_job *job)
     restore->progress.is_job_running = false;
     if (job->status != RK_OK) {
         finish(restore, job->status);
+        return;
+    }
+    /* Below RK_FEATURE_LEVEL_MIN, the first write waits for that level. */
+    if (source->summary.feature_level >
+        rk_max_u64(sm_feature_level(restore->env->context->sm), RK_FEATURE_LEVEL_MIN)) {
+        source->why = "the backup has a higher feature level than the cluster, whose level rises "
+                      "when all members "
+                      "are upgraded and reachable, and none has feature-level-max";
+        finish(restore, RK_BEHIND);
         return;
     }
     source->why = quota_restore_refusal(&restore->writes->proposals->quota, restore->env->context,

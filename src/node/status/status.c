@@ -6,10 +6,12 @@
 
 #include "api/findings/rules.h"
 #include "base/clock.h"
+#include "base/feature_levels.h"
 #include "base/heap.h"
 #include "encryption/keyring.h"
 #include "node/log/log.h"
 #include "node/peer/member_health.h"
+#include "node/peer/peer_level.h"
 #include "node/peer/peers.h"
 #include "node/peer/replica_check.h"
 #include "node/peer/transport.h"
@@ -134,6 +136,9 @@ static void copy_member(const struct node_status *status, const struct member *m
     /* Only a leader keeps sending requests, so another node's record may be long out of date. */
     if (peer != NULL && context_is_leader(context)) {
         memcpy(ret->failure, peer->failure, sizeof(ret->failure));
+    }
+    if (peer != NULL && peer_level_is_too_low(context, peer)) {
+        peer_level_explain(context, peer, ret->failure, sizeof(ret->failure));
     }
     if (member->id != context->id &&
         raft_peer_view(context->raft, member->id, &progress) == RK_OK && progress.contact_ms != 0) {
@@ -261,6 +266,35 @@ static const char *not_ready_reason(const struct node_context *context, const ch
     return "";
 }
 
+/* Leaves the reason alone unless a feature level keeps this node from serving. */
+static void copy_level_reason(const struct transport *transport, struct node_view *view)
+{
+    const struct node_context *context = transport->context;
+    char *reason = view->not_ready_reason;
+    const size_t size = sizeof(view->not_ready_reason);
+    char text[NODE_FAILURE_SIZE];
+
+    for (uint32_t i = 0; context->view.leader == 0 && i < transport->peers->count; i++) {
+        const struct peer *peer = &transport->peers->items[i];
+        if (peer_level_is_too_low(context, peer)) {
+            peer_level_explain(context, peer, text, sizeof(text));
+            (void)snprintf(reason, size, "no leader is known, and member \"%s\" is refused: %s",
+                           peer->name, text);
+            return;
+        }
+    }
+    if (context_is_below_serving_level(context) && context_has_leader(context) &&
+        context->level_obstacle[0] != '\0') {
+        (void)snprintf(reason, size,
+                       "this version serves from feature level %d, and the leader cannot raise the "
+                       "cluster from level %u: %s. "
+                       "Start or upgrade that member, without feature-level-max. If it cannot "
+                       "return, run `raftkv leader transfer %s`",
+                       RK_FEATURE_LEVEL_MIN, view->feature_level, context->level_obstacle,
+                       view->node_name);
+    }
+}
+
 static void copy_reason(const struct transport *transport, struct node_view *view)
 {
     if (view->differs > 0) {
@@ -273,6 +307,9 @@ static void copy_reason(const struct transport *transport, struct node_view *vie
     }
     (void)snprintf(view->not_ready_reason, sizeof(view->not_ready_reason), "%s",
                    not_ready_reason(transport->context, transport->identity->refused_reason));
+    if (view->not_ready_reason[0] == '\0' || transport->context->standing == STANDING_FORMING) {
+        copy_level_reason(transport, view);
+    }
 }
 
 static void copy_view(const struct node_status *status, struct node_view *view)
@@ -328,8 +365,8 @@ static bool is_caught_up(const struct node_status *status, const struct node_con
            context->last_applied >= context->view.commit_index;
 }
 
-/* The leader adds a new member to the catalog as soon as it hears from it, unless another member is too
- * old to read that entry. The wait is therefore bounded. */
+/* The leader adds a new member to the catalog as soon as it hears from it, unless full disks or a restore keep
+ * that entry out. The wait is therefore bounded. */
 static bool is_listed(struct node_status *status, const struct node_context *context)
 {
     const struct sm_root root = sm_view(context->sm);

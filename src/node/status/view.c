@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "base/clock.h"
+#include "base/feature_levels.h"
 #include "node/log/disk_thread.h"
 #include "node/log/log.h"
 #include "node/peer/transport.h"
@@ -104,6 +105,10 @@ static void check_ready(const struct node_status *status, struct node_view *view
         (void)snprintf(reason, size, "no entry of this leader's term is committed yet");
     } else if (view->data_age_ms > age_max_ms || !atomic_load(&numbers->has_caught_up)) {
         explain_old_data(status, view, now_ms);
+    } else if (view->feature_level < RK_FEATURE_LEVEL_MIN) {
+        (void)snprintf(reason, size,
+                       "waiting for the leader to raise the feature level from %u to %d",
+                       view->feature_level, RK_FEATURE_LEVEL_MIN);
     } else if (!atomic_load(&numbers->is_listed)) {
         (void)snprintf(reason, size, "the catalog does not have this node yet");
     }

@@ -1,8 +1,8 @@
 #include "statemachine/access/app_identity.h"
 
 #include "base/equal.h"
-#include "base/feature_levels.h"
 #include "registry/check.h"
+#include "statemachine/levels.h"
 
 static bool has_default_service(const struct sm_app_definition *app)
 {
@@ -24,7 +24,7 @@ void sm_app_service_record(const struct sm_root *root, const struct acl_rights *
 {
     struct sm_app old;
 
-    if (root->feature_level < SM_GUARANTEES_LEVEL) {
+    if (!sm_rules_at(root->feature_level).has_guarantees) {
         return;
     }
     bool is_allowed =

@@ -91,8 +91,6 @@ static inline bool sm_app_has_policy(const struct sm_app_definition *definition)
 
 /* Whether the definition is within the limits above and names no layer twice. Only then can it be proposed. */
 bool sm_app_definition_is_valid(const struct sm_app_definition *definition);
-/* The feature level that is needed to read its encoding. */
-uint32_t sm_app_definition_level(const struct sm_app_definition *definition);
 /* Appends the record of SM_COMMAND_APP_SET, which does not contain the name. */
 void sm_app_definition_encode(const struct sm_app_definition *definition, struct rk_buf *buf);
 

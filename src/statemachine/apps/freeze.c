@@ -1,7 +1,7 @@
 #include "statemachine/apps/freeze.h"
 
-#include "base/feature_levels.h"
 #include "statemachine/apps/edit.h"
+#include "statemachine/levels.h"
 
 bool sm_freeze_prefix_is_valid(struct rk_bytes prefix)
 {
@@ -79,7 +79,7 @@ static void row_put(struct sm_apps *apps, uint8_t letter, struct rk_bytes name, 
 
 static bool is_limited(struct rk_bytes prefix, uint32_t feature_level)
 {
-    return prefix.size > 0 || feature_level < SM_LASTING_FREEZES_LEVEL;
+    return prefix.size > 0 || !sm_rules_at(feature_level).has_lasting_freezes;
 }
 
 static uint64_t limited_count(const struct sm_root *root, uint32_t feature_level)
@@ -121,7 +121,7 @@ enum sm_reason sm_apps_freeze(struct sm_apps *apps, const struct sm_command_app_
         (void)omap_delete(&apps->rows, row);
     } else if (freeze->index != 0 && (!exists || freeze->index != old.modify_index)) {
         return SM_STALE_INDEX;
-    } else if (exists && freeze->index == 0 && feature_level >= SM_LASTING_FREEZES_LEVEL &&
+    } else if (exists && freeze->index == 0 && sm_rules_at(feature_level).has_lasting_freezes &&
                outlasts(apps, &old, freeze->duration_ms)) {
         return SM_KEY_EXISTS;
     } else if (!exists && is_limited(freeze->prefix, feature_level) &&

@@ -10,7 +10,7 @@
 
 #include "statemachine/apps/apps.h"
 
-/* From SM_LASTING_FREEZES_LEVEL on, the freeze of all apps does not count towards the limit, and a command shortens a freeze only
+/* From feature level 12 on, the freeze of all apps does not count towards the limit, and a command shortens a freeze only
  * if it has that freeze's `index`. Otherwise it is rejected with SM_KEY_EXISTS, or for another index with SM_STALE_INDEX. */
 enum { SM_FREEZES_MAX = 64 };
 #define SM_FREEZE_DURATION_MS_MAX (INT64_C(365) * 24 * 60 * 60 * 1000)

@@ -1,10 +1,10 @@
 #include "statemachine/apps/heartbeat.h"
 
 #include "base/equal.h"
-#include "base/feature_levels.h"
 #include "registry/check.h"
 #include "statemachine/apps/rows.h"
 #include "statemachine/apps/sequence.h"
+#include "statemachine/levels.h"
 
 /* Whether this is the first heartbeat of a process, rather than of one that the cluster has forgotten. */
 static bool is_start(const struct sm_command_heartbeat *beat, const struct sm_incarnation *holder)
@@ -140,7 +140,7 @@ static void rejection_complete(const struct sm_root *root, const struct sm_comma
     const struct sm_app_assignment assignment = match->assignment;
     /* A program that was already down may have died of the stable version, so its next start must get the candidate. */
     const bool awaits_cure =
-        root->feature_level >= SM_EVIDENCE_LEVEL && !sm_app_was_healthy(&assignment) &&
+        sm_rules_at(root->feature_level).has_evidence && !sm_app_was_healthy(&assignment) &&
         !sm_app_version_has_id(root, old->app, assignment.number, &old->applied);
     /* An orderly stop would have removed the report. The predecessor may have died before it could confirm the candidate. */
     if (!awaits_cure && sm_app_version_get(root, old->app, assignment.number, &assigned) &&

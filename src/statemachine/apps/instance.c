@@ -1,9 +1,9 @@
 /* instance.c -- reads the health, the assignment and the target version of an instance. */
 #include "base/equal.h"
-#include "base/feature_levels.h"
 #include "registry/check.h"
 #include "registry/report.h"
 #include "statemachine/apps/rows.h"
+#include "statemachine/levels.h"
 
 /* -- assignments -- */
 
@@ -119,7 +119,7 @@ static bool must_wait(const struct sm_root *root, const struct sm_app_report *re
     return !sm_app_version_has_id(root, report->app, target_number, &report->applied) &&
            !sm_app_version_has_id(root, report->app, target_number, &report->rejected) &&
            !rk_uuid_equal(&report->applied, &(struct rk_uuid){.bytes = {0}}) &&
-           root->feature_level >= SM_GUARANTEES_LEVEL;
+           sm_rules_at(root->feature_level).has_guarantees;
 }
 
 /* Whether the instance runs the stable version, as after a restart, but is still assigned a candidate that was replaced or

@@ -1,8 +1,8 @@
 #include "statemachine/apps/invariants.h"
 
 #include "base/equal.h"
-#include "base/feature_levels.h"
 #include "statemachine/apps/rows.h"
+#include "statemachine/levels.h"
 
 static bool has_version(const struct sm_root *root, const struct sm_app *app, uint64_t number)
 {
@@ -55,7 +55,7 @@ static const char *active_violation(const struct sm_root *root, const struct sm_
         (rollout->state != SM_ROLLOUT_RUNNING || !sm_rollout_is_in_first_step(rollout))) {
         return "only a running first step may defer changes";
     }
-    if (rollout->harm.phase != SM_HARM_NONE && root->feature_level < SM_EVIDENCE_LEVEL) {
+    if (rollout->harm.phase != SM_HARM_NONE && !sm_rules_at(root->feature_level).has_evidence) {
         return "a rollout may record harm only if all members can read it";
     }
     if (rollout->lost_count > rollout->failures_count) {

@@ -1,9 +1,9 @@
 /* load.c -- validates and loads the rows of a snapshot or a backup, which arrive in key order. */
-#include "base/feature_levels.h"
 #include "statemachine/apps/incarnation.h"
 #include "statemachine/apps/rows.h"
 #include "statemachine/apps/runs.h"
 #include "statemachine/apps/store.h"
+#include "statemachine/levels.h"
 
 /* -- single rows -- */
 

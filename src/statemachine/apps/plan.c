@@ -5,7 +5,6 @@
  */
 #include "statemachine/apps/plan.h"
 
-#include "base/feature_levels.h"
 #include "base/min.h"
 #include "statemachine/apps/record.h"
 
@@ -96,34 +95,4 @@ bool sm_plan_next(struct rk_bytes *rest, struct sm_plan *ret)
     }
     *rest = in.rest;
     return !in.has_failed && sm_app_name_is_valid(ret->name);
-}
-
-static uint32_t level_of(struct sm_plan plan)
-{
-    struct sm_move move;
-
-    if (plan.verdict == SM_PLAN_ASK || plan.harm.phase == SM_HARM_UNKNOWN) {
-        return SM_INCONCLUSIVE_LEVEL;
-    }
-    if (sm_traffic_level(&plan.traffic) == SM_EVIDENCE_LEVEL || plan.verdict > SM_PLAN_UNDO ||
-        plan.harm.phase != SM_HARM_NONE) {
-        return SM_EVIDENCE_LEVEL;
-    }
-    bool is_newer =
-        plan.verdict > SM_PLAN_GIVE_UP || plan.is_stalled || plan.traffic.state != SM_TRAFFIC_NONE;
-    while (!is_newer && sm_move_next(&plan.moves, &move)) {
-        is_newer = move.kind == SM_MOVE_RELEASE || has_slot(&move);
-    }
-    return is_newer ? SM_GUARANTEES_LEVEL : SM_APPS_LEVEL;
-}
-
-uint32_t sm_plans_level(struct rk_bytes plans)
-{
-    uint32_t level = SM_APPS_LEVEL;
-    struct sm_plan plan;
-
-    while (sm_plan_next(&plans, &plan)) {
-        level = (uint32_t)rk_max_u64(level, level_of(plan));
-    }
-    return level;
 }

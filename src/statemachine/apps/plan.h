@@ -67,7 +67,5 @@ void sm_plan_append(const struct sm_plan *plan, struct rk_buf *plans);
 /* These consume one item from *rest. They return false at the end, or if the item is invalid. */
 bool sm_move_next(struct rk_bytes *rest, struct sm_move *ret);
 bool sm_plan_next(struct rk_bytes *rest, struct sm_plan *ret);
-/* The feature level that is needed to read the items. */
-uint32_t sm_plans_level(struct rk_bytes plans);
 
 #endif

@@ -10,21 +10,19 @@
 
 #include "base/assert.h"
 #include "base/equal.h"
-#include "base/feature_levels.h"
 #include "registry/check.h"
 #include "statemachine/apps/record.h"
 
 enum { STEP_HAS_BAKE = 4 };
 
-#define FIELD(flag, name, member, type, tag, level, default_value, min, max, range) \
-    {name,                                                                          \
-     name " must be " range,                                                        \
-     offsetof(struct sm_app_policy, member),                                        \
-     SM_POLICY_##type,                                                              \
-     tag,                                                                           \
-     level,                                                                         \
-     default_value,                                                                 \
-     min,                                                                           \
+#define FIELD(flag, name, member, type, tag, default_value, min, max, range) \
+    {name,                                                                   \
+     name " must be " range,                                                 \
+     offsetof(struct sm_app_policy, member),                                 \
+     SM_POLICY_##type,                                                       \
+     tag,                                                                    \
+     default_value,                                                          \
+     min,                                                                    \
      max},
 const struct sm_policy_field sm_policy_fields[] = {SM_POLICY_FIELDS(FIELD){.name = NULL}};
 #undef FIELD
@@ -256,29 +254,6 @@ void sm_policy_fields_read(const struct sm_policy_field *fields, void *policy, s
         (void)sm_policy_set(field, policy, value);
     }
     in->has_failed |= in->rest.size > 0; /* a tag is unknown, repeated or out of order */
-}
-
-uint32_t sm_policy_fields_level(const struct sm_policy_field *fields, const void *policy)
-{
-    uint32_t level = SM_APPS_LEVEL;
-
-    for (const struct sm_policy_field *field = fields; field->name != NULL; field++) {
-        if (field->level > level && sm_policy_is_explicit(field, sm_policy_get(field, policy))) {
-            level = field->level;
-        }
-    }
-    return level;
-}
-
-uint32_t sm_app_policy_level(const struct sm_app_policy *policy)
-{
-    uint32_t level =
-        policy->steps.count > 0 ? sm_policy_fields_level(sm_policy_fields, policy) : SM_APPS_LEVEL;
-
-    for (uint32_t i = 0; i < policy->steps.count && level < SM_GUARANTEES_LEVEL; i++) {
-        level = policy->steps.has_bake[i] ? SM_GUARANTEES_LEVEL : level;
-    }
-    return level;
 }
 
 void sm_app_policy_write(struct rk_buf *out, const struct sm_app_policy *policy)

@@ -1,6 +1,6 @@
 /* policy.h -- rollout policies, and the table of their fields other than the steps.
  *
- * The struct, defaults, validation, encoding, feature level, JSON, `raftkv app set` and manifests all derive from the table.
+ * The struct, defaults, validation, encoding, JSON, `raftkv app set` and manifests all derive from the table.
  *
  * Thread: any; no state.
  */
@@ -9,27 +9,28 @@
 
 #include "base/codec.h"
 
-/* A row is X(flag, name, member, type, tag, level, default, min, max, range). `flag` identifies a row of cli/flag_table.h, and
+/* A row is X(flag, name, member, type, tag, default, min, max, range). `flag` identifies a row of cli/flag_table.h, and
  * `range` completes the message "NAME must be". See struct sm_policy_field for the rest.
  *
- * Append a new row with the next tag and an unreleased feature level. Never change a released row: even its default is part
+ * Append a new row with the next tag, and let the API refuse it below this release's feature level.
+ * Never change a released row: even its default is part
  * of the format, because default values are not stored. */
 /* clang-format off */
 #define SM_POLICY_FIELDS(X) \
-    X(BAKE, "Bake", bake_ms, DURATION, 0, 9, 30000, 0, SM_APP_POLICY_MS_MAX, "at most 168h") \
-    X(READY_TIMEOUT, "ReadyTimeout", ready_timeout_ms, DURATION, 0, 9, 60000, 1, SM_APP_POLICY_MS_MAX, \
+    X(BAKE, "Bake", bake_ms, DURATION, 0, 30000, 0, SM_APP_POLICY_MS_MAX, "at most 168h") \
+    X(READY_TIMEOUT, "ReadyTimeout", ready_timeout_ms, DURATION, 0, 60000, 1, SM_APP_POLICY_MS_MAX, \
       "between 1ms and 168h") \
-    X(MAX_FAILURES, "MaxFailures", max_failures, AMOUNT, 0, 9, 5, 0, SM_APP_AMOUNT_MAX, \
+    X(MAX_FAILURES, "MaxFailures", max_failures, AMOUNT, 0, 5, 0, SM_APP_AMOUNT_MAX, \
       "0 to 1000000 instances, or 0% to 100%") \
-    X(MAX_UNAVAILABLE, "MaxUnavailable", max_unavailable, AMOUNT, 0, 9, 25, 1, SM_APP_AMOUNT_MAX, \
+    X(MAX_UNAVAILABLE, "MaxUnavailable", max_unavailable, AMOUNT, 0, 25, 1, SM_APP_AMOUNT_MAX, \
       "1 to 1000000 instances, or 1% to 100%") \
-    X(MIN_REQUESTS, "MinRequests", min_requests, COUNT, 1, 10, 0, 0, 1000000, "at most 1000000") \
-    X(ERROR_MARGIN, "ErrorMargin", error_margin_percent, PERCENT, 2, 10, 5, 1, 100, "1% to 100%") \
-    X(LATENCY_MARGIN, "LatencyMargin", latency_margin_percent, PERCENT, 3, 10, 50, 10, 100000, "10% to 100000%") \
-    X(WARM_UP, "WarmUp", warm_up_ms, DURATION, 4, 10, 30000, 0, SM_APP_POLICY_MS_MAX, "at most 168h") \
-    X(TRAFFIC_INTERVAL, "TrafficInterval", traffic_interval_ms, DURATION, 5, 10, 5000, 100, 3600000, \
+    X(MIN_REQUESTS, "MinRequests", min_requests, COUNT, 1, 0, 0, 1000000, "at most 1000000") \
+    X(ERROR_MARGIN, "ErrorMargin", error_margin_percent, PERCENT, 2, 5, 1, 100, "1% to 100%") \
+    X(LATENCY_MARGIN, "LatencyMargin", latency_margin_percent, PERCENT, 3, 50, 10, 100000, "10% to 100000%") \
+    X(WARM_UP, "WarmUp", warm_up_ms, DURATION, 4, 30000, 0, SM_APP_POLICY_MS_MAX, "at most 168h") \
+    X(TRAFFIC_INTERVAL, "TrafficInterval", traffic_interval_ms, DURATION, 5, 5000, 100, 3600000, \
       "between 100ms and 1h") \
-    X(DECLINE_MARGIN, "DeclineMargin", decline_margin_percent, PERCENT, 6, 11, 10, 1, 100, "1% to 100%")
+    X(DECLINE_MARGIN, "DeclineMargin", decline_margin_percent, PERCENT, 6, 10, 1, 100, "1% to 100%")
 /* clang-format on */
 
 enum sm_policy_type {
@@ -89,8 +90,6 @@ static inline uint64_t sm_app_traffic_timeout_ms(const struct sm_app_policy *pol
 struct sm_app_policy sm_app_policy_default(void);
 /* Returns NULL if a policy with steps is valid, or else the cause, which names the field as the API does. */
 const char *sm_app_policy_problem(const struct sm_app_policy *policy);
-/* Returns the feature level that is needed to read the policy. */
-uint32_t sm_app_policy_level(const struct sm_app_policy *policy);
 /* Accepts "3", "25%" and "pause". */
 bool sm_app_amount_parse(struct rk_bytes text, struct sm_app_amount *ret);
 void sm_app_amount_format(struct sm_app_amount amount, char text[SM_APP_AMOUNT_TEXT_SIZE]);
@@ -102,8 +101,7 @@ struct sm_policy_field {
     const char *problem; /* the message for a value that is out of range */
     size_t offset;
     enum sm_policy_type type;
-    uint8_t tag;   /* 0: one of the fields that are always encoded, by position */
-    uint8_t level; /* the feature level that a value other than the default needs */
+    uint8_t tag; /* 0: one of the fields that are always encoded, by position */
     uint32_t default_value;
     uint32_t min;
     uint32_t max;
@@ -116,14 +114,12 @@ struct sm_app_amount sm_policy_get(const struct sm_policy_field *field, const vo
 /* Returns false if the field's type cannot hold the unit. The range is not checked. */
 bool sm_policy_set(const struct sm_policy_field *field, void *policy, struct sm_app_amount value);
 
-/* A field with a tag is neither stored nor shown while it has its default, so that older members can read the policy. */
+/* A field with a tag is neither stored nor shown while it has its default. */
 bool sm_policy_is_explicit(const struct sm_policy_field *field, struct sm_app_amount value);
 /* Equal policies have equal encodings. The reader validates the values, and fails unless they end the input. */
 void sm_policy_fields_write(const struct sm_policy_field *fields, const void *policy,
                             struct rk_buf *out);
 void sm_policy_fields_read(const struct sm_policy_field *fields, void *policy,
                            struct rk_reader *in);
-/* Returns the feature level that is needed to read the encoding. */
-uint32_t sm_policy_fields_level(const struct sm_policy_field *fields, const void *policy);
 
 #endif

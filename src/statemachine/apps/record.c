@@ -20,7 +20,6 @@
 
 #include "base/assert.h"
 #include "base/equal.h"
-#include "base/feature_levels.h"
 
 enum { LAYER_IS_OPTIONAL = 1, LAYER_IS_GUARDED = 2, LAYER_IS_MIXED = 4, LAYER_FORMAT_UNIT = 8 };
 enum {
@@ -220,18 +219,6 @@ static uint8_t options_of(const struct sm_app_definition *definition)
                      (definition->is_spring ? OPTION_SPRING : 0) |
                      (definition->after.size > 0 ? OPTION_AFTER : 0) |
                      (definition->keeps_order ? OPTION_KEEPS_ORDER : 0));
-}
-
-uint32_t sm_app_definition_level(const struct sm_app_definition *definition)
-{
-    const uint32_t level = sm_app_policy_level(&definition->policy);
-
-    for (uint32_t i = 0; i < definition->layers.count; i++) {
-        if (definition->layers.items[i].format != 0 && level < SM_APP_LAYER_FORMAT_LEVEL) {
-            return SM_APP_LAYER_FORMAT_LEVEL;
-        }
-    }
-    return options_of(definition) != 0 && level < SM_GUARANTEES_LEVEL ? SM_GUARANTEES_LEVEL : level;
 }
 
 bool sm_app_definition_is_like(const struct sm_app_definition *definition,

@@ -1,9 +1,9 @@
 #include "statemachine/apps/revert.h"
 
-#include "base/feature_levels.h"
 #include "base/min.h"
 #include "statemachine/apps/rows.h"
 #include "statemachine/apps/store.h"
+#include "statemachine/levels.h"
 
 static uint64_t slots_count(const struct sm_root *root, const struct sm_app *app)
 {
@@ -34,7 +34,7 @@ static uint64_t earlier_count(const struct sm_root *root, const struct sm_app_re
 uint64_t sm_app_revert_after_ms(const struct sm_root *root, const struct sm_app *app,
                                 const struct sm_app_report *report)
 {
-    if (root->feature_level < SM_EVIDENCE_LEVEL || app->unpromoted_number == 0) {
+    if (!sm_rules_at(root->feature_level).has_evidence || app->unpromoted_number == 0) {
         return 0;
     }
     const struct sm_rollout rollout = sm_rollout_get(root, report->app);

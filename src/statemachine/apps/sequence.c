@@ -1,6 +1,5 @@
 #include "statemachine/apps/sequence.h"
 
-#include "base/feature_levels.h"
 #include "statemachine/apps/rows.h"
 #include "statemachine/apps/store.h"
 #include "statemachine/command_kind.h"
@@ -29,11 +28,6 @@ bool sm_sequence_take(struct rk_bytes *command, uint64_t *ret)
     command->size -= (uint32_t)sizeof(*ret);
     *ret = rk_le_u64(&command->data[command->size]);
     return *ret != 0;
-}
-
-uint32_t sm_sequence_level(struct rk_bytes command, uint32_t level)
-{
-    return has_sequence(command) ? SM_GUARANTEES_LEVEL : level;
 }
 
 static bool report_row_find(const struct sm_root *root, struct rk_bytes node,

@@ -19,8 +19,6 @@ enum { SM_OPTION_HAS_SEQUENCE = 1 };
 void sm_sequence_append(struct rk_buf *command, uint64_t sequence);
 /* Removes the number from the end of an encoded command. Returns false if the command is malformed. */
 bool sm_sequence_take(struct rk_bytes *command, uint64_t *ret);
-/* Returns the feature level of a command that needs `level` without a sequence number. */
-uint32_t sm_sequence_level(struct rk_bytes command, uint32_t level);
 
 /* Returns the number that is stored with the instance's report, or 0. */
 uint64_t sm_sequence_get(const struct sm_root *root, struct rk_bytes node,

@@ -3,10 +3,10 @@
 
 #include "base/assert.h"
 #include "base/equal.h"
-#include "base/feature_levels.h"
 #include "base/min.h"
 #include "statemachine/apps/chain.h"
 #include "statemachine/apps/rows.h"
+#include "statemachine/levels.h"
 
 void sm_apps_init(struct sm_apps *apps, struct registry *registry)
 {
@@ -24,9 +24,9 @@ void sm_apps_done(struct sm_apps *apps)
 void sm_apps_begin_entry(struct sm_apps *apps, raft_index index, uint64_t time_ms,
                          uint32_t feature_level)
 {
-    apps->has_guarantees = feature_level >= SM_GUARANTEES_LEVEL;
-    apps->has_evidence = feature_level >= SM_EVIDENCE_LEVEL;
-    apps->records_unwell = feature_level >= SM_INCONCLUSIVE_LEVEL;
+    apps->has_guarantees = sm_rules_at(feature_level).has_guarantees;
+    apps->has_evidence = sm_rules_at(feature_level).has_evidence;
+    apps->records_unwell = sm_rules_at(feature_level).records_unwell;
     apps->index = index;
     apps->time_ms = time_ms;
     apps->is_removing_failed = false;

@@ -5,8 +5,8 @@
  */
 #include "statemachine/apps/traffic.h"
 
-#include "base/feature_levels.h"
 #include "statemachine/apps/apps.h"
+#include "statemachine/levels.h"
 
 enum { HAS_EVIDENCE = 128 };
 

@@ -280,7 +280,7 @@ static bool authorize(const struct sm_authorizer *auth, const struct sm_command 
     return is_logout || sm_authorize_write(auth, ACL_ACL, REGISTRY_BYTES(""));
 }
 
-/* The name in the audit log must not depend on the feature level. */
+/* Several types have the same name in the audit log. */
 static void audit(const struct sm_command *command, struct rk_buf *texts)
 {
     const char *what = command->acl.record.size > 0 ? "acl-set" : "acl-delete";
@@ -302,23 +302,22 @@ static void measure(struct sm_growth *growth, const struct sm_command *command)
     }
 }
 
-#define KIND(name_, level, apply_)                                                 \
-    .name = (name_), .feature_level = (level), .encode = encode, .decode = decode, \
-    .apply = (apply_), .show = show, .keys = SM_KEYS_UNTOUCHED, .audit = audit, .measure = measure
-#define EDIT(name_, level, apply_) KIND(name_, level, apply_), .authorize = authorize
+#define KIND(name_, apply_)                                                               \
+    .name = (name_), .encode = encode, .decode = decode, .apply = (apply_), .show = show, \
+    .keys = SM_KEYS_UNTOUCHED, .audit = audit, .measure = measure
+#define EDIT(name_, apply_) KIND(name_, apply_), .authorize = authorize
 
-const struct sm_command_kind sm_kind_acl_bootstrap = {KIND("acl-bootstrap", 4, bootstrap_apply),
+const struct sm_command_kind sm_kind_acl_bootstrap = {KIND("acl-bootstrap", bootstrap_apply),
                                                       .authorize = sm_authorize_nobody};
-const struct sm_command_kind sm_kind_acl_login = {KIND("acl-login", 6, put_apply),
+const struct sm_command_kind sm_kind_acl_login = {KIND("acl-login", put_apply),
                                                   .authorize = sm_authorize_nobody};
-const struct sm_command_kind sm_kind_acl_set = {EDIT("acl-set", 4, set_apply)};
-const struct sm_command_kind sm_kind_acl_delete = {EDIT("acl-delete", 4, delete_apply)};
-const struct sm_command_kind sm_kind_acl_put_basic = {EDIT("acl-put-basic", 6, put_apply),
-                                                      .fallback = SM_COMMAND_ACL_SET};
-const struct sm_command_kind sm_kind_acl_put = {EDIT("acl-put", 6, put_apply)};
-const struct sm_command_kind sm_kind_acl_put_9 = {EDIT("acl-put-9", 9, put_apply)};
-const struct sm_command_kind sm_kind_acl_put_10 = {EDIT("acl-put-10", 10, put_apply)};
-const struct sm_command_kind sm_kind_acl_remove = {EDIT("acl-remove", 6, delete_apply)};
+const struct sm_command_kind sm_kind_acl_set = {EDIT("acl-set", set_apply)};
+const struct sm_command_kind sm_kind_acl_delete = {EDIT("acl-delete", delete_apply)};
+const struct sm_command_kind sm_kind_acl_put_basic = {EDIT("acl-put-basic", put_apply)};
+const struct sm_command_kind sm_kind_acl_put = {EDIT("acl-put", put_apply)};
+const struct sm_command_kind sm_kind_acl_put_9 = {EDIT("acl-put-9", put_apply)};
+const struct sm_command_kind sm_kind_acl_put_10 = {EDIT("acl-put-10", put_apply)};
+const struct sm_command_kind sm_kind_acl_remove = {EDIT("acl-remove", delete_apply)};
 
 /* --- ACL_CONFIG --- */
 
@@ -366,7 +365,6 @@ static void config_audit(const struct sm_command *command, struct rk_buf *texts)
 
 const struct sm_command_kind sm_kind_acl_config = {
     .name = "acl-config",
-    .feature_level = 9,
     .encode = config_encode,
     .decode = config_decode,
     .apply = config_apply,
@@ -432,7 +430,6 @@ static void purge_show(const struct sm_command *command, struct rk_json *json)
 
 const struct sm_command_kind sm_kind_acl_purge = {
     .name = "acl-purge",
-    .feature_level = 6,
     .encode = purge_encode,
     .decode = purge_decode,
     .apply = purge_apply,

@@ -3,7 +3,6 @@
  *    4 u64 wall_ms              20 the author: see sm_author_encode()
  *   12 u64 validated_index         the other command
  */
-#include "base/feature_levels.h"
 #include "statemachine/command_kind.h"
 #include "statemachine/sm_internal.h"
 
@@ -180,7 +179,6 @@ static void show(const struct sm_command *command, struct rk_json *json)
 
 const struct sm_command_kind sm_kind_annotated = {
     .name = "annotated",
-    .feature_level = SM_VERSIONS_LEVEL,
     .encode = encode,
     .decode = decode,
     .apply = apply,

@@ -14,7 +14,6 @@
  *      with bit 2 of the options: content
  */
 #include "base/equal.h"
-#include "base/feature_levels.h"
 #include "statemachine/access/app_identity.h"
 #include "statemachine/access/authorize.h"
 #include "statemachine/access/subjects.h"
@@ -22,6 +21,7 @@
 #include "statemachine/apps/sequence.h"
 #include "statemachine/command_kind.h"
 #include "statemachine/growth.h"
+#include "statemachine/levels.h"
 #include "statemachine/sm_internal.h"
 
 static void head_append(struct rk_buf *buf, enum sm_command_type type, uint16_t options)
@@ -77,25 +77,14 @@ static enum rk_status set_decode(struct rk_bytes bytes, struct sm_command *ret)
     return RK_OK;
 }
 
-static uint32_t set_content_level(struct rk_bytes bytes)
-{
-    struct sm_app_definition definition;
-    struct sm_command command;
-
-    return sm_command_decode(bytes, &command) == RK_OK &&
-                   definition_of(&command.app_set, &definition)
-               ? sm_app_definition_level(&definition)
-               : SM_APPS_LEVEL;
-}
-
-/* Returns the record to store, which may be in `room`. The node that received the request could not complete it, because it
- * did not know whether the command would raise the feature level. */
+/* Returns the record to store, which may be in `room`. It depends on the rights
+ * that the definer has when the command is applied. */
 static struct rk_bytes record_complete(const struct sm_root *root, const struct acl_rights *definer,
                                        const struct sm_command_app_set *set, struct rk_buf *room)
 {
     struct sm_app_definition definition;
 
-    if (root->feature_level < SM_GUARANTEES_LEVEL || !definition_of(set, &definition)) {
+    if (!sm_rules_at(root->feature_level).has_guarantees || !definition_of(set, &definition)) {
         return set->record;
     }
     sm_app_service_record(root, definer, &definition);
@@ -162,7 +151,7 @@ static bool set_authorize(const struct sm_authorizer *auth, const struct sm_comm
         return false;
     }
     if (!definition_of(&command->app_set, &definition) ||
-        (auth->root->feature_level >= SM_GUARANTEES_LEVEL &&
+        (sm_rules_at(auth->root->feature_level).has_guarantees &&
          changes_only_policy(auth->root, &definition))) {
         return true;
     }
@@ -172,7 +161,7 @@ static bool set_authorize(const struct sm_authorizer *auth, const struct sm_comm
             continue;
         }
         /* The caller may have sent only a new policy, and must not learn the layer's name. */
-        if (auth->root->feature_level >= SM_GUARANTEES_LEVEL &&
+        if (sm_rules_at(auth->root->feature_level).has_guarantees &&
             is_outdated(auth->root, &command->app_set)) {
             rk_buf_append_text(auth->why,
                                "Permission denied: the app has changed during the request");
@@ -216,7 +205,7 @@ static void set_measure(struct sm_growth *growth, const struct sm_command *comma
     measure_new(growth, sm_app_key(&key, APP_ROW_STATUS, it->name), APP_STATUS_FIXED_SIZE);
     if (sm_app_has_policy(&definition)) {
         measure_new(growth, sm_app_key(&key, APP_ROW_ROLLOUT, it->name),
-                    APP_ROLLOUT_SIZE_MIN + (growth->root->feature_level >= SM_GUARANTEES_LEVEL
+                    APP_ROLLOUT_SIZE_MIN + (sm_rules_at(growth->root->feature_level).has_guarantees
                                                 ? APP_ROLLOUT_TAIL_SIZE
                                                 : 0));
     }
@@ -228,14 +217,12 @@ static void set_measure(struct sm_growth *growth, const struct sm_command *comma
 
 const struct sm_command_kind sm_kind_app_set = {
     .name = "app-set",
-    .feature_level = SM_APPS_LEVEL,
     .options = SM_OPTION_HAS_CAS,
     .may_be_once = true,
     .encode = set_encode,
     .decode = set_decode,
     .apply = set_apply,
     .show = set_show,
-    .content_level = set_content_level,
     .keys = SM_KEYS_UNTOUCHED,
     .authorize = set_authorize,
     .audit = set_audit,
@@ -348,22 +335,15 @@ static void report_audit(const struct sm_command *command, struct rk_buf *texts)
     sm_audit_on(texts, "app-report", command->app_report.service_id, command->app_report.node);
 }
 
-static uint32_t report_content_level(struct rk_bytes bytes)
-{
-    return bytes.size > 2 && bytes.data[2] != 0 ? SM_GUARANTEES_LEVEL : SM_APPS_LEVEL;
-}
-
 /* A rollout depends on reports, so the quota admits them like check results. Each instance has only one. */
 const struct sm_command_kind sm_kind_app_report = {
     .name = "app-report",
-    .feature_level = SM_APPS_LEVEL,
     .options = SM_OPTION_HAS_SEQUENCE | OPTIONS_OF_JOB,
     .may_be_once = true,
     .encode = report_encode,
     .decode = report_decode,
     .apply = report_apply,
     .show = report_show,
-    .content_level = report_content_level,
     .keys = SM_KEYS_UNTOUCHED,
     .authorize = report_authorize,
     .audit = report_audit,
@@ -389,20 +369,6 @@ static enum rk_status merged_decode(struct rk_bytes bytes, struct sm_command *re
     }
     *ret = (struct sm_command){.type = SM_COMMAND_APP_MERGED, .app_merged = body_of(bytes)};
     return RK_OK;
-}
-
-static uint32_t merged_content_level(struct rk_bytes bytes)
-{
-    struct rk_bytes rest =
-        bytes.size > SM_COMMAND_HEAD_SIZE ? body_of(bytes) : (struct rk_bytes){.size = 0};
-    struct sm_app_merged item;
-
-    while (sm_app_merged_next(&rest, &item)) {
-        if (item.has_hold) {
-            return SM_GUARANTEES_LEVEL;
-        }
-    }
-    return SM_APPS_LEVEL;
 }
 
 static void merged_apply(struct sm *sm, const struct sm_place *place,
@@ -435,12 +401,10 @@ static void merged_show(const struct sm_command *command, struct rk_json *json)
 
 const struct sm_command_kind sm_kind_app_merged = {
     .name = "app-merged",
-    .feature_level = SM_APPS_LEVEL,
     .encode = merged_encode,
     .decode = merged_decode,
     .apply = merged_apply,
     .show = merged_show,
-    .content_level = merged_content_level,
     .is_internal = true,
 };
 
@@ -463,11 +427,6 @@ static enum rk_status plan_decode(struct rk_bytes bytes, struct sm_command *ret)
     }
     *ret = (struct sm_command){.type = SM_COMMAND_APP_PLAN, .app_plan = body_of(bytes)};
     return RK_OK;
-}
-
-static uint32_t plan_content_level(struct rk_bytes bytes)
-{
-    return bytes.size > SM_COMMAND_HEAD_SIZE ? sm_plans_level(body_of(bytes)) : SM_APPS_LEVEL;
 }
 
 static void plan_apply(struct sm *sm, const struct sm_place *place,
@@ -511,12 +470,10 @@ static void plan_show(const struct sm_command *command, struct rk_json *json)
 
 const struct sm_command_kind sm_kind_app_plan = {
     .name = "app-plan",
-    .feature_level = SM_APPS_LEVEL,
     .encode = plan_encode,
     .decode = plan_decode,
     .apply = plan_apply,
     .show = plan_show,
-    .content_level = plan_content_level,
     .is_internal = true,
 };
 
@@ -580,16 +537,6 @@ static enum rk_status control_decode(struct rk_bytes bytes, struct sm_command *r
     }
     *ret = (struct sm_command){.type = SM_COMMAND_APP_CONTROL, .app_control = it};
     return RK_OK;
-}
-
-static uint32_t control_content_level(struct rk_bytes bytes)
-{
-    if (bytes.size > SM_COMMAND_HEAD_SIZE && ((bytes.data[2] & OPTION_PASSES_FREEZE) != 0 ||
-                                              bytes.data[SM_COMMAND_HEAD_SIZE] == SM_APP_HOTFIX)) {
-        return SM_EVIDENCE_LEVEL;
-    }
-    return bytes.size > 2 && (bytes.data[2] & ~SM_OPTION_HAS_CAS) != 0 ? SM_GUARANTEES_LEVEL
-                                                                       : SM_APPS_LEVEL;
 }
 
 static const char *action_text(const struct sm_command_app_control *control)
@@ -656,14 +603,12 @@ static void control_measure(struct sm_growth *growth, const struct sm_command *c
 
 const struct sm_command_kind sm_kind_app_control = {
     .name = "app-control",
-    .feature_level = SM_APPS_LEVEL,
     .options = SM_OPTION_HAS_CAS | OPTION_IS_HURRIED | OPTION_HAS_VERSION | OPTION_PASSES_FREEZE,
     .may_be_once = true,
     .encode = control_encode,
     .decode = control_decode,
     .apply = control_apply,
     .show = control_show,
-    .content_level = control_content_level,
     .keys = SM_KEYS_UNTOUCHED,
     .authorize = control_authorize,
     .audit = control_audit,

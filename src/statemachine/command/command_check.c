@@ -3,7 +3,6 @@
  *     4 u8 status, u8[3] 0
  *     8 node, ID, output: each u32 size and its bytes
  *       an optional sequence number (apps/sequence.h) */
-#include "base/feature_levels.h"
 #include "statemachine/access/authorize.h"
 #include "statemachine/access/subjects.h"
 #include "statemachine/apps/sequence.h"
@@ -47,11 +46,6 @@ static enum rk_status decode(struct rk_bytes bytes, struct sm_command *ret)
     *ret = (struct sm_command){.type = SM_COMMAND_CHECK_SET};
     ret->check = check;
     return RK_OK;
-}
-
-static uint32_t content_level(struct rk_bytes bytes)
-{
-    return sm_sequence_level(bytes, SM_CHECK_SET_LEVEL);
 }
 
 static void status_set(struct sm *sm, raft_index index, const struct sm_command_check *update,
@@ -110,7 +104,6 @@ static void audit(const struct sm_command *command, struct rk_buf *texts)
 
 const struct sm_command_kind sm_kind_check_set = {
     .name = "check-set",
-    .feature_level = SM_CHECK_SET_LEVEL,
     .options = SM_OPTION_HAS_SEQUENCE,
     .may_be_once = true,
     .cause = SM_CAUSE_CHECK,
@@ -118,7 +111,6 @@ const struct sm_command_kind sm_kind_check_set = {
     .decode = decode,
     .apply = apply,
     .show = show,
-    .content_level = content_level,
     .keys = SM_KEYS_UNTOUCHED,
     .authorize = authorize,
     .audit = audit,

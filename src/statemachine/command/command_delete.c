@@ -91,7 +91,6 @@ static bool visit_keys(const struct sm_key_visitor *visitor, const struct sm_com
 
 const struct sm_command_kind sm_kind_kv_delete = {
     .name = "delete",
-    .feature_level = 1,
     .options = SM_OPTION_HAS_CAS,
     .may_be_once = true,
     .cause = SM_CAUSE_DELETE,
@@ -177,7 +176,6 @@ static bool prefix_visit_keys(const struct sm_key_visitor *visitor,
 
 const struct sm_command_kind sm_kind_kv_delete_prefix = {
     .name = "delete-prefix",
-    .feature_level = 1,
     .may_be_once = true,
     .cause = SM_CAUSE_DELETE_PREFIX,
     .encode = prefix_encode,

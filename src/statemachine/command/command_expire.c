@@ -93,7 +93,6 @@ static void sessions_apply(struct sm *sm, const struct sm_place *place,
 
 const struct sm_command_kind sm_kind_expire = {
     .name = "expire",
-    .feature_level = 1,
     .cause = SM_CAUSE_EXPIRE,
     .encode = sessions_encode,
     .decode = sessions_decode,
@@ -192,7 +191,6 @@ static void keys_apply(struct sm *sm, const struct sm_place *place,
 
 const struct sm_command_kind sm_kind_expire_keys = {
     .name = "expire-keys",
-    .feature_level = 2,
     .cause = SM_CAUSE_EXPIRE,
     .encode = keys_encode,
     .decode = keys_decode,

@@ -332,20 +332,20 @@ void sm_queries_drop(struct sm *sm, raft_index index, const struct rk_uuid *id)
     }
 }
 
-#define KIND(name_, level, apply_, table)                                                     \
-    {                                                                                         \
-        .name = (name_), .feature_level = (level), .may_be_once = true, .encode = encode,     \
-        .decode = decode, .apply = (apply_), .show = table##_show, .keys = SM_KEYS_UNTOUCHED, \
-        .authorize = table##_authorize, .audit = audit, .measure = measure                    \
+#define KIND(name_, apply_, table)                                                \
+    {                                                                             \
+        .name = (name_), .may_be_once = true, .encode = encode, .decode = decode, \
+        .apply = (apply_), .show = table##_show, .keys = SM_KEYS_UNTOUCHED,       \
+        .authorize = table##_authorize, .audit = audit, .measure = measure        \
     }
 
-const struct sm_command_kind sm_kind_event_fire = KIND("event-fire", 4, event_apply, event);
+const struct sm_command_kind sm_kind_event_fire = KIND("event-fire", event_apply, event);
 const struct sm_command_kind sm_kind_coordinate_set =
-    KIND("coordinate-set", 4, coordinate_apply, coordinate);
-const struct sm_command_kind sm_kind_query_create = KIND("query-create", 4, query_create, query);
-const struct sm_command_kind sm_kind_query_update = KIND("query-update", 4, query_change, query);
-const struct sm_command_kind sm_kind_query_delete = KIND("query-delete", 4, query_change, query);
+    KIND("coordinate-set", coordinate_apply, coordinate);
+const struct sm_command_kind sm_kind_query_create = KIND("query-create", query_create, query);
+const struct sm_command_kind sm_kind_query_update = KIND("query-update", query_change, query);
+const struct sm_command_kind sm_kind_query_delete = KIND("query-delete", query_change, query);
 const struct sm_command_kind sm_kind_query_create_extended =
-    KIND("query-create", 6, query_create, query);
+    KIND("query-create", query_create, query);
 const struct sm_command_kind sm_kind_query_update_extended =
-    KIND("query-update", 6, query_change, query);
+    KIND("query-update", query_change, query);

@@ -1,4 +1,4 @@
-/* command_feature_level.c -- raises the cluster's feature level (feature.h).
+/* command_feature_level.c -- raises the cluster's feature level (base/feature_levels.h).
  *
  *     4 u32 level, not 0 */
 #include "statemachine/command_kind.h"
@@ -44,7 +44,6 @@ static void show(const struct sm_command *command, struct rk_json *json)
 
 const struct sm_command_kind sm_kind_feature_level = {
     .name = "feature-level",
-    .feature_level = 2,
     .cause = SM_CAUSE_EXPIRE,
     .encode = encode,
     .decode = decode,

@@ -4,7 +4,6 @@
  *    4 u64 duration_ms, or with is_lifted u64 index
  *   12 with bit 0 the u64 index of that freeze, and then the prefix
  */
-#include "base/feature_levels.h"
 #include "statemachine/access/authorize.h"
 #include "statemachine/access/subjects.h"
 #include "statemachine/apps/rows.h"
@@ -32,11 +31,6 @@ static void encode(const struct sm_command *command, struct rk_buf *buf)
 static bool has_cas(struct rk_bytes bytes)
 {
     return bytes.size >= SM_COMMAND_HEAD_SIZE && (bytes.data[2] & SM_OPTION_HAS_CAS) != 0;
-}
-
-static uint32_t content_level(struct rk_bytes bytes)
-{
-    return has_cas(bytes) ? SM_LASTING_FREEZES_LEVEL : 0;
 }
 
 static enum rk_status decode(struct rk_bytes bytes, struct sm_command *ret)
@@ -93,14 +87,12 @@ static void audit(const struct sm_command *command, struct rk_buf *texts)
 /* A freeze must work in a full cluster, and SM_FREEZES_MAX bounds the space that freezes take. */
 const struct sm_command_kind sm_kind_app_freeze = {
     .name = "app-freeze",
-    .feature_level = SM_EVIDENCE_LEVEL,
     .options = SM_OPTION_HAS_CAS | OPTION_IS_LIFTED,
     .may_be_once = true,
     .encode = encode,
     .decode = decode,
     .apply = apply,
     .show = show,
-    .content_level = content_level,
     .keys = SM_KEYS_UNTOUCHED,
     .authorize = authorize,
     .audit = audit,

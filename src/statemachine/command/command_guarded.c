@@ -158,7 +158,6 @@ static void show(const struct sm_command *command, struct rk_json *json)
 
 const struct sm_command_kind sm_kind_guarded = {
     .name = "guarded",
-    .feature_level = 4, /* the inner command may need more */
     .options = OPTION_ALLOWS | SM_GUARDED_OPTION_STRICT,
     .encode = encode,
     .decode = decode,

@@ -8,7 +8,6 @@
  *       with details: u8 has_declined, u64 declined, u8 has_active, u64 active, u8 source, u32 size and the source's text */
 #include "base/array.h"
 #include "base/equal.h"
-#include "base/feature_levels.h"
 #include "statemachine/access/app_identity.h"
 #include "statemachine/access/authorize.h"
 #include "statemachine/access/subjects.h"
@@ -17,6 +16,7 @@
 #include "statemachine/apps/sequence.h"
 #include "statemachine/apps/traffic.h"
 #include "statemachine/command_kind.h"
+#include "statemachine/levels.h"
 #include "statemachine/sm_internal.h"
 
 enum { IS_STOPPED = 1, HAS_TRAFFIC = 2, HAS_DETAILS = 4, HAS_PROCESS = 8 };
@@ -203,7 +203,7 @@ static void apply(struct sm *sm, const struct sm_place *place, const struct sm_c
         return;
     }
     if (match.needs_registration && registration_of(it, &registration)) {
-        if (root.feature_level >= SM_EVIDENCE_LEVEL) {
+        if (sm_rules_at(root.feature_level).has_evidence) {
             sm_apps_displace(&sm->apps, &it->report);
         }
         sm_kind_of(&registration)->apply(sm, place, &registration, ret);
@@ -291,23 +291,14 @@ static void measure(struct sm_growth *growth, const struct sm_command *command)
     }
 }
 
-static uint32_t content_level(struct rk_bytes bytes)
-{
-    return bytes.size > 2 && (bytes.data[2] & (HAS_DETAILS | HAS_PROCESS)) != 0
-               ? SM_EVIDENCE_LEVEL
-               : SM_GUARANTEES_LEVEL;
-}
-
 const struct sm_command_kind sm_kind_app_heartbeat = {
     .name = "app-heartbeat",
-    .feature_level = SM_GUARANTEES_LEVEL,
     .options = IS_STOPPED | HAS_TRAFFIC | HAS_DETAILS | HAS_PROCESS,
     .cause = SM_CAUSE_CHECK,
     .encode = encode,
     .decode = decode,
     .apply = apply,
     .show = show,
-    .content_level = content_level,
     .keys = SM_KEYS_UNTOUCHED,
     .authorize = authorize,
     .audit = audit,

@@ -99,7 +99,6 @@ static bool visit_keys(const struct sm_key_visitor *visitor, const struct sm_com
 
 const struct sm_command_kind sm_kind_kv_op = {
     .name = "operation",
-    .feature_level = 1,
     .may_be_once = true,
     .cause = SM_CAUSE_ACQUIRE, /* or SM_CAUSE_RELEASE */
     .encode = encode,

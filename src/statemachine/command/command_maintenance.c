@@ -75,7 +75,6 @@ static void measure(struct sm_growth *growth, const struct sm_command *command)
 
 const struct sm_command_kind sm_kind_maintenance = {
     .name = "maintenance",
-    .feature_level = 4,
     .may_be_once = true,
     .cause = SM_CAUSE_CHECK,
     .encode = encode,

@@ -6,7 +6,6 @@
  */
 #include <string.h>
 
-#include "base/feature_levels.h"
 #include "base/min.h"
 #include "base/share.h"
 #include "statemachine/command_kind.h"
@@ -51,11 +50,6 @@ static bool may_be_inside(struct rk_bytes command)
 static bool has_client(struct rk_bytes bytes)
 {
     return bytes.size >= FIXED_SIZE && (bytes.data[2] & OPTION_HAS_CLIENT) != 0;
-}
-
-static uint32_t content_level(struct rk_bytes bytes)
-{
-    return has_client(bytes) ? SM_ONCE_CLIENT_LEVEL : 0;
 }
 
 static enum rk_status decode(struct rk_bytes bytes, struct sm_command *ret)
@@ -336,13 +330,11 @@ static void show(const struct sm_command *command, struct rk_json *json)
 
 const struct sm_command_kind sm_kind_once = {
     .name = "once",
-    .feature_level = 1, /* and what the other needs */
     .options = OPTION_HAS_CLIENT,
     .cause = SM_CAUSE_EXPIRE,
     .encode = encode,
     .decode = decode,
     .apply = apply,
     .show = show,
-    .content_level = content_level,
     .is_internal = true,
 };

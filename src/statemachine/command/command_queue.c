@@ -8,7 +8,6 @@
  *    44 key */
 #include <string.h>
 
-#include "base/feature_levels.h"
 #include "statemachine/access/authorize.h"
 #include "statemachine/access/subjects.h"
 #include "statemachine/command_kind.h"
@@ -101,7 +100,6 @@ static void measure(struct sm_growth *growth, const struct sm_command *command)
 
 const struct sm_command_kind sm_kind_queue_join = {
     .name = "queue-join",
-    .feature_level = SM_QUEUES_LEVEL,
     .options = OPTION,
     .cause = SM_CAUSE_ACQUIRE,
     .encode = encode,
@@ -117,7 +115,6 @@ const struct sm_command_kind sm_kind_queue_join = {
 /* The node proposes it in its own name, because the waiter's token may have been revoked. */
 const struct sm_command_kind sm_kind_queue_leave = {
     .name = "queue-leave",
-    .feature_level = SM_QUEUES_LEVEL,
     .options = OPTION,
     .cause = SM_CAUSE_RELEASE,
     .encode = encode,

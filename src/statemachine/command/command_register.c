@@ -12,7 +12,6 @@
  * notes. catalog-register and catalog-deregister have the layouts of register and deregister.
  * Each name or record (src/registry/record.h) is a u32 size followed by the bytes. */
 #include "base/array.h"
-#include "base/feature_levels.h"
 #include "registry/check.h"
 #include "registry/kept.h"
 #include "registry/ports.h"
@@ -114,27 +113,6 @@ static enum rk_status register_decode(struct rk_bytes bytes, struct sm_command *
     *ret = (struct sm_command){.type = (enum sm_command_type)bytes.data[0]};
     ret->registration = it;
     return RK_OK;
-}
-
-static uint32_t register_level(struct rk_bytes bytes)
-{
-    enum { PARTS_COUNT = 4 }; /* up to the instance's record */
-    const uint32_t head_size =
-        bytes.size < SM_COMMAND_HEAD_SIZE ? bytes.size : SM_COMMAND_HEAD_SIZE;
-    struct rk_bytes rest = sm_command_part(bytes, head_size, bytes.size - head_size);
-    struct rk_bytes part = {0};
-
-    for (uint32_t i = 0; i < PARTS_COUNT && registry_part_take(&rest, &part); i++) {
-    }
-    if (part.size > 0) {
-        return registry_record_has(part, REGISTRY_SERVICE_PORTS) ? REGISTRY_PORTS_LEVEL : 0;
-    }
-    /* A proxy's check is registered alone, and a batch of marks has the field in all or none. */
-    struct rk_bytes id;
-    return registry_part_take(&rest, &id) && registry_part_take(&rest, &part) &&
-                   registry_record_has(part, REGISTRY_CHECK_LOCAL_TO)
-               ? REGISTRY_LOCAL_LEVEL
-               : 0;
 }
 
 static void refuse(const struct registry_fault *fault, struct sm_result *ret)
@@ -375,7 +353,7 @@ static void register_measure(struct sm_growth *growth, const struct sm_command *
     const struct rk_bytes none = {.size = 0};
     struct registry_item node;
 
-    if (claim.renamed.size > 0 && root->feature_level >= sm_kind_of(command)->feature_level) {
+    if (claim.renamed.size > 0) {
         sm_growth_deregister(growth, REGISTRY_NODE, claim.renamed, none);
     }
     if (!registry_get(&root->registry, REGISTRY_NODE, it->node, none, &node) ||
@@ -518,33 +496,30 @@ static void deregister_audit(const struct sm_command *command, struct rk_buf *te
                 command->deregister.id, command->deregister.node);
 }
 
-#define KIND(name_, level, apply_)                                                           \
-    .name = (name_), .feature_level = (level), .may_be_once = true, .cause = SM_CAUSE_CHECK, \
-    .apply = (apply_), .keys = SM_KEYS_UNTOUCHED
+#define KIND(name_, apply_)                                                           \
+    .name = (name_), .may_be_once = true, .cause = SM_CAUSE_CHECK, .apply = (apply_), \
+    .keys = SM_KEYS_UNTOUCHED
 #define REGISTER                                                                            \
     .options = REGISTER_OPTIONS, .encode = register_encode, .decode = register_decode,      \
     .show = register_show, .authorize = sm_authorize_registration, .audit = register_audit, \
-    .measure = register_measure, .content_level = register_level
+    .measure = register_measure
 #define DEREGISTER(authorize_)                                                       \
     .options = MUST_EXIST, .encode = deregister_encode, .decode = deregister_decode, \
     .show = deregister_show, .authorize = (authorize_), .audit = deregister_audit,   \
     .measure = sm_measure_nothing
 
-const struct sm_command_kind sm_kind_register = {KIND("register", 4, register_apply), REGISTER};
-const struct sm_command_kind sm_kind_deregister = {KIND("deregister", 4, deregister_apply),
+const struct sm_command_kind sm_kind_register = {KIND("register", register_apply), REGISTER};
+const struct sm_command_kind sm_kind_deregister = {KIND("deregister", deregister_apply),
                                                    DEREGISTER(sm_authorize_deregistration)};
 const struct sm_command_kind sm_kind_register_displacing = {
-    KIND("register-displacing", 5, register_displacing_apply), REGISTER,
-    .fallback = SM_COMMAND_REGISTER};
-const struct sm_command_kind sm_kind_deregister_if = {KIND("deregister-if", 5, deregister_if_apply),
+    KIND("register-displacing", register_displacing_apply), REGISTER};
+const struct sm_command_kind sm_kind_deregister_if = {KIND("deregister-if", deregister_if_apply),
                                                       DEREGISTER(sm_authorize_deregistration)};
-const struct sm_command_kind sm_kind_register_kept = {
-    KIND("register-kept", 12, register_kept_apply), REGISTER, .fallback = SM_COMMAND_REGISTER};
+const struct sm_command_kind sm_kind_register_kept = {KIND("register-kept", register_kept_apply),
+                                                      REGISTER};
 /* Node IDs identify nodes, and a missing node is created even without the option HAS_NODE. */
 const struct sm_command_kind sm_kind_catalog_register = {
-    KIND("catalog-register", 6, catalog_register_apply), REGISTER,
-    .fallback = SM_COMMAND_REGISTER_DISPLACING};
+    KIND("catalog-register", catalog_register_apply), REGISTER};
 /* The sessions of a node end with it, and write access to the node authorizes any deregistration on it. */
 const struct sm_command_kind sm_kind_catalog_deregister = {
-    KIND("catalog-deregister", 6, catalog_deregister_apply),
-    DEREGISTER(catalog_deregister_authorize), .fallback = SM_COMMAND_DEREGISTER};
+    KIND("catalog-deregister", catalog_deregister_apply), DEREGISTER(catalog_deregister_authorize)};

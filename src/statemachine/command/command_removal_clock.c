@@ -51,7 +51,6 @@ static void show(const struct sm_command *command, struct rk_json *json)
 
 const struct sm_command_kind sm_kind_removal_clock = {
     .name = "removal-clock",
-    .feature_level = 9,
     .cause = SM_CAUSE_CHECK,
     .encode = encode,
     .decode = decode,

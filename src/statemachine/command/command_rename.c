@@ -146,7 +146,6 @@ static bool visit_keys(const struct sm_key_visitor *visitor, const struct sm_com
 
 const struct sm_command_kind sm_kind_kv_rename = {
     .name = "rename",
-    .feature_level = 3,
     .options = SM_OPTION_HAS_CAS,
     .may_be_once = true,
     .cause = SM_CAUSE_RENAME,

@@ -86,7 +86,6 @@ static void show(const struct sm_command *command, struct rk_json *json)
 
 const struct sm_command_kind sm_kind_check_report = {
     .name = "check-report",
-    .feature_level = 4,
     .cause = SM_CAUSE_CHECK,
     .encode = encode,
     .decode = decode,

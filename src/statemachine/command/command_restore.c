@@ -112,19 +112,19 @@ static void show(const struct sm_command *command, struct rk_json *json)
 }
 
 /* They make no events: the history begins anew. */
-#define RESTORE(part, level)                                                                   \
-    {                                                                                          \
-        .name = "restore-" #part, .feature_level = (level), .cause = SM_CAUSE_EXPIRE,          \
-        .encode = encode, .decode = decode, .apply = (part), .show = show, .is_internal = true \
+#define RESTORE(part)                                                                           \
+    {                                                                                           \
+        .name = "restore-" #part, .cause = SM_CAUSE_EXPIRE, .encode = encode, .decode = decode, \
+        .apply = (part), .show = show, .is_internal = true                                      \
     }
-const struct sm_command_kind sm_kind_restore_begin = RESTORE(begin, 2);
-const struct sm_command_kind sm_kind_restore_begin_registry = RESTORE(begin, 4);
-const struct sm_command_kind sm_kind_restore_begin_keep_tokens = RESTORE(begin, 5);
-const struct sm_command_kind sm_kind_restore_begin_6 = RESTORE(begin, 6);
-const struct sm_command_kind sm_kind_restore_begin_6_keep = RESTORE(begin, 6);
-const struct sm_command_kind sm_kind_restore_begin_7 = RESTORE(begin, 7);
-const struct sm_command_kind sm_kind_restore_begin_7_keep = RESTORE(begin, 7);
-const struct sm_command_kind sm_kind_restore_begin_n = RESTORE(begin, 9);
-const struct sm_command_kind sm_kind_restore_begin_n_keep = RESTORE(begin, 9);
-const struct sm_command_kind sm_kind_restore_record = RESTORE(record, 2);
-const struct sm_command_kind sm_kind_restore_end = RESTORE(end, 2);
+const struct sm_command_kind sm_kind_restore_begin = RESTORE(begin);
+const struct sm_command_kind sm_kind_restore_begin_registry = RESTORE(begin);
+const struct sm_command_kind sm_kind_restore_begin_keep_tokens = RESTORE(begin);
+const struct sm_command_kind sm_kind_restore_begin_6 = RESTORE(begin);
+const struct sm_command_kind sm_kind_restore_begin_6_keep = RESTORE(begin);
+const struct sm_command_kind sm_kind_restore_begin_7 = RESTORE(begin);
+const struct sm_command_kind sm_kind_restore_begin_7_keep = RESTORE(begin);
+const struct sm_command_kind sm_kind_restore_begin_n = RESTORE(begin);
+const struct sm_command_kind sm_kind_restore_begin_n_keep = RESTORE(begin);
+const struct sm_command_kind sm_kind_restore_record = RESTORE(record);
+const struct sm_command_kind sm_kind_restore_end = RESTORE(end);

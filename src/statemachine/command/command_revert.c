@@ -12,7 +12,6 @@
  *
  * The result's body: u32 changes_count, u32 skipped_count, continue_after, skipped_keys.
  */
-#include "base/feature_levels.h"
 #include "base/heap.h"
 #include "statemachine/access/authorize.h"
 #include "statemachine/access/subjects.h"
@@ -401,7 +400,6 @@ static bool batch_visit_keys(const struct sm_key_visitor *visitor, const struct 
 
 const struct sm_command_kind sm_kind_kv_revert = {
     .name = "revert",
-    .feature_level = SM_VERSIONS_LEVEL,
     .options = OPTION_IS_PREFIX,
     .may_be_once = true,
     .cause = SM_CAUSE_REVERT,
@@ -418,7 +416,6 @@ const struct sm_command_kind sm_kind_kv_revert = {
 
 const struct sm_command_kind sm_kind_kv_revert_batch = {
     .name = "revert-batch",
-    .feature_level = SM_REVERT_LEVEL,
     .may_be_once = true,
     .cause = SM_CAUSE_REVERT,
     .encode = batch_encode,

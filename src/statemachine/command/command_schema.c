@@ -3,7 +3,6 @@
  *    2 u16 options; bit 0: has_cas; bits 1 to 3: format
  *    4 u32 prefix_size      8 u64 cas      16 prefix, then the schema; empty for a deletion
  */
-#include "base/feature_levels.h"
 #include "statemachine/access/authorize.h"
 #include "statemachine/access/subjects.h"
 #include "statemachine/command_kind.h"
@@ -16,11 +15,6 @@ enum { FIXED_SIZE = 16, OPTION_FORMAT = 14 };
 static uint8_t format_of(struct rk_bytes bytes)
 {
     return (bytes.data[2] & OPTION_FORMAT) >> 1;
-}
-
-static uint32_t content_level(struct rk_bytes bytes)
-{
-    return bytes.size >= FIXED_SIZE && format_of(bytes) > SM_SCHEMA_YAML ? FORMATS_LEVEL : 0;
 }
 
 static void encode(const struct sm_command *command, struct rk_buf *buf)
@@ -103,12 +97,11 @@ static void measure(struct sm_growth *growth, const struct sm_command *command)
     }
 }
 
-#define KIND(level)                                                                           \
-    .name = "schema", .feature_level = (level), .options = SM_OPTION_HAS_CAS | OPTION_FORMAT, \
-    .may_be_once = true, .encode = encode, .decode = decode, .apply = apply, .show = show,    \
-    .keys = SM_KEYS_UNTOUCHED, .authorize = sm_authorize_operator, .audit = audit,            \
-    .measure = measure, .content_level = content_level
+#define KIND                                                                                     \
+    .name = "schema", .options = SM_OPTION_HAS_CAS | OPTION_FORMAT, .may_be_once = true,         \
+    .encode = encode, .decode = decode, .apply = apply, .show = show, .keys = SM_KEYS_UNTOUCHED, \
+    .authorize = sm_authorize_operator, .audit = audit, .measure = measure
 
-const struct sm_command_kind sm_kind_schema = {KIND(7)};
-/* For schemas that members below level 9 cannot store or compile. */
-const struct sm_command_kind sm_kind_schema_extended = {KIND(9)};
+const struct sm_command_kind sm_kind_schema = {KIND};
+/* It allows a larger schema. */
+const struct sm_command_kind sm_kind_schema_extended = {KIND};

@@ -72,10 +72,10 @@ static void audit(const struct sm_command *command, struct rk_buf *texts)
 }
 
 /* The list is small, and a full cluster must still be able to protect its keys. */
-#define KIND(name_)                                                                               \
-    .name = (name_), .feature_level = 9, .may_be_once = true, .encode = encode, .decode = decode, \
-    .apply = apply, .show = show, .keys = SM_KEYS_UNTOUCHED, .authorize = authorize,              \
-    .audit = audit, .measure = sm_measure_nothing
+#define KIND(name_)                                                                           \
+    .name = (name_), .may_be_once = true, .encode = encode, .decode = decode, .apply = apply, \
+    .show = show, .keys = SM_KEYS_UNTOUCHED, .authorize = authorize, .audit = audit,          \
+    .measure = sm_measure_nothing
 
 const struct sm_command_kind sm_kind_secret_add = {KIND("secret-add")};
 const struct sm_command_kind sm_kind_secret_remove = {KIND("secret-remove")};

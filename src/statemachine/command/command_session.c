@@ -193,19 +193,18 @@ static bool destroy_visit_keys(const struct sm_key_visitor *visitor,
     return true;
 }
 
-#define KIND(name_, level, apply_, cause_, keys_)                                         \
-    .name = (name_), .feature_level = (level), .may_be_once = true, .cause = (cause_),    \
-    .encode = encode, .decode = decode, .apply = (apply_), .show = show, .keys = (keys_), \
-    .authorize = authorize, .audit = audit, .measure = measure
-#define PLAIN(verb, keys_) KIND("session-" #verb, 1, verb, SM_CAUSE_SESSION_DESTROY, keys_)
-#define TIED(name_, level) KIND(name_, level, create_tied, SM_CAUSE_CHECK, SM_KEYS_UNTOUCHED)
+#define KIND(name_, apply_, cause_, keys_)                                                       \
+    .name = (name_), .may_be_once = true, .cause = (cause_), .encode = encode, .decode = decode, \
+    .apply = (apply_), .show = show, .keys = (keys_), .authorize = authorize, .audit = audit,    \
+    .measure = measure
+#define PLAIN(verb, keys_) KIND("session-" #verb, verb, SM_CAUSE_SESSION_DESTROY, keys_)
+#define TIED(name_)        KIND(name_, create_tied, SM_CAUSE_CHECK, SM_KEYS_UNTOUCHED)
 
 const struct sm_command_kind sm_kind_session_create = {PLAIN(create, SM_KEYS_UNTOUCHED)};
 const struct sm_command_kind sm_kind_session_destroy = {PLAIN(destroy, SM_KEYS_DELETED),
                                                         .visit_keys = destroy_visit_keys};
 const struct sm_command_kind sm_kind_session_renew = {PLAIN(renew, SM_KEYS_UNTOUCHED)};
-const struct sm_command_kind sm_kind_session_create_tied = {TIED("session-create-tied", 4),
+const struct sm_command_kind sm_kind_session_create_tied = {TIED("session-create-tied"),
                                                             .options = NEEDS_NODE};
 /* For a caller on another host, whose checks take precedence over those of the member that took the request. */
-const struct sm_command_kind sm_kind_session_create_remote = {
-    TIED("session-create-remote", 5), .fallback = SM_COMMAND_SESSION_CREATE_TIED};
+const struct sm_command_kind sm_kind_session_create_remote = {TIED("session-create-remote")};

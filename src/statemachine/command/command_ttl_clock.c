@@ -42,7 +42,6 @@ static void show(const struct sm_command *command, struct rk_json *json)
 
 const struct sm_command_kind sm_kind_ttl_clock = {
     .name = "ttl-clock",
-    .feature_level = 5,
     .cause = SM_CAUSE_CHECK,
     .encode = encode,
     .decode = decode,

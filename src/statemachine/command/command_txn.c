@@ -3,7 +3,6 @@
  *    4 u32 count
  *    8 the operations: kv_op.c
  */
-#include "base/feature_levels.h"
 #include "base/heap.h"
 #include "registry/ports.h"
 #include "statemachine/access/authorize.h"
@@ -62,22 +61,6 @@ static enum rk_status decode(struct rk_bytes bytes, struct sm_command *ret)
     ret->txn = (struct sm_command_txn){
         .count = count, .ops = ops, .identifies_nodes = type == SM_COMMAND_TXN_NODES};
     return RK_OK;
-}
-
-static uint32_t content_level(struct rk_bytes bytes)
-{
-    if (bytes.data[0] != SM_COMMAND_TXN && bytes.size > FIXED_SIZE) {
-        struct rk_bytes rest = sm_command_part(bytes, FIXED_SIZE, bytes.size - FIXED_SIZE);
-        struct sm_kv_op op;
-
-        while (sm_kv_op_decode(&rest, &op) == RK_OK) {
-            if (op.verb >= SM_REGISTRY_GET && *op.key.data == REGISTRY_ROW_SERVICE &&
-                registry_record_has(op.value, REGISTRY_SERVICE_PORTS)) {
-                return REGISTRY_PORTS_LEVEL;
-            }
-        }
-    }
-    return 0;
 }
 
 static void entry_yield(const struct sm_root *root, struct rk_bytes key, bool has_value,
@@ -338,15 +321,14 @@ static bool visit_keys(const struct sm_key_visitor *visitor, const struct sm_com
     return true;
 }
 
-#define TXN(name_, level, older)                                                                 \
-    {                                                                                            \
-        .name = (name_), .feature_level = (level), .fallback = (older), .may_be_once = true,     \
-        .cause = SM_CAUSE_TXN, .encode = encode, .decode = decode, .apply = apply, .show = show, \
-        .keys = SM_KEYS_STORED, .authorize = authorize, .audit = audit, .measure = measure,      \
-        .visit_keys = visit_keys, .content_level = content_level                                 \
+#define TXN(name_)                                                                           \
+    {                                                                                        \
+        .name = (name_), .may_be_once = true, .cause = SM_CAUSE_TXN, .encode = encode,       \
+        .decode = decode, .apply = apply, .show = show, .keys = SM_KEYS_STORED,              \
+        .authorize = authorize, .audit = audit, .measure = measure, .visit_keys = visit_keys \
     }
-const struct sm_command_kind sm_kind_txn = TXN("txn", 1, 0);
+const struct sm_command_kind sm_kind_txn = TXN("txn");
 /* With operations on nodes, services and checks too. */
-const struct sm_command_kind sm_kind_txn_registry = TXN("txn-registry", 4, 0);
+const struct sm_command_kind sm_kind_txn_registry = TXN("txn-registry");
 /* Also, node IDs identify nodes, and the sessions of a deleted node end. */
-const struct sm_command_kind sm_kind_txn_nodes = TXN("txn-nodes", 6, SM_COMMAND_TXN_REGISTRY);
+const struct sm_command_kind sm_kind_txn_nodes = TXN("txn-nodes");

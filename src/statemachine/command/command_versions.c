@@ -9,7 +9,6 @@
  *
  * `switches` has the bits of SM_VERSIONS_FIELD_ENABLED, SM_VERSIONS_FIELD_LOCKS and SM_VERSIONS_FIELD_TTL.
  */
-#include "base/feature_levels.h"
 #include "statemachine/access/authorize.h"
 #include "statemachine/access/subjects.h"
 #include "statemachine/command_kind.h"
@@ -153,7 +152,6 @@ static void config_show(const struct sm_command *command, struct rk_json *json)
 
 const struct sm_command_kind sm_kind_versions_config = {
     .name = "history-config",
-    .feature_level = SM_VERSIONS_LEVEL,
     .may_be_once = true,
     .encode = config_encode,
     .decode = config_decode,
@@ -205,7 +203,6 @@ static void trim_show(const struct sm_command *command, struct rk_json *json)
 
 const struct sm_command_kind sm_kind_versions_trim = {
     .name = "history-trim",
-    .feature_level = SM_VERSIONS_LEVEL,
     .encode = trim_encode,
     .decode = trim_decode,
     .apply = trim_apply,
@@ -279,7 +276,6 @@ static void forget_audit(const struct sm_command *command, struct rk_buf *texts)
 
 const struct sm_command_kind sm_kind_kv_forget = {
     .name = "forget",
-    .feature_level = SM_VERSIONS_LEVEL,
     .options = OPTION_IS_PREFIX,
     .may_be_once = true,
     .encode = forget_encode,

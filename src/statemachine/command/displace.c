@@ -1,6 +1,5 @@
 #include "statemachine/command/displace.h"
 
-#include "base/feature_levels.h"
 #include "base/net/origin.h"
 #include "registry/check.h"
 #include "registry/endpoint.h"
@@ -8,6 +7,7 @@
 #include "registry/sidecar.h"
 #include "statemachine/access/authorize.h"
 #include "statemachine/apps/apps.h"
+#include "statemachine/levels.h"
 #include "statemachine/sm_internal.h"
 
 enum {
@@ -177,15 +177,16 @@ static bool is_other_role(const struct registry_root *root, const struct registr
     return false;
 }
 
-/* The feature level from which the registration leaves this failed instance alone, or 0. */
-static uint32_t sparing_level(const struct registry_root *root,
-                              const struct registry_registration *it, struct rk_bytes node,
-                              struct rk_bytes id)
+/* Whether the registration leaves this failed instance alone. */
+static bool is_spared(const struct sm *sm, const struct registry_registration *it,
+                      struct rk_bytes node, struct rk_bytes id)
 {
-    if (has_unexpired_ttl(root, node, id)) {
-        return SM_SPARES_TTL_LEVEL;
-    }
-    return is_other_role(root, it, node, id) ? SM_ROLES_LEVEL : 0;
+    const struct registry_root root = sm_registry(sm);
+    const struct sm_rules rules = sm_rules_at(sm->feature_level);
+
+    return has_unexpired_ttl(&root, node, id)
+               ? rules.spares_unexpired_ttl
+               : rules.spares_other_roles && is_other_role(&root, it, node, id);
 }
 
 static bool instance_remove(struct sm *sm, raft_index index, const struct registry_registration *it,
@@ -193,10 +194,9 @@ static bool instance_remove(struct sm *sm, raft_index index, const struct regist
 {
     const struct registry_root root = sm_registry(sm);
     const struct registry_registration own = is_for_sidecar ? registry_sidecar_of(it) : *it;
-    const uint32_t level = sparing_level(&root, &own, node, id);
     struct registry_item sidecar;
 
-    if (is_registered_by(it, node, id) || (level != 0 && sm->feature_level >= level) ||
+    if (is_registered_by(it, node, id) || is_spared(sm, &own, node, id) ||
         !is_authorized(sm, sm->caller, node, id)) {
         return false;
     }
@@ -248,7 +248,7 @@ void sm_displace(struct sm *sm, raft_index index, const struct registry_registra
     }
     rk_buf_init(&found, FOUND_SIZE_MAX);
     registry_endpoint_find_failed(&root, index, &instance,
-                                  sm->feature_level >= IGNORES_DECLINED_LEVEL, &found);
+                                  sm_rules_at(sm->feature_level).ignores_declined, &found);
     struct rk_bytes rest = rk_buf_bytes(&found);
     sm->apps.is_removing_failed = true;
     while (registry_part_take(&rest, &node) && registry_part_take(&rest, &id)) {
@@ -265,70 +265,4 @@ void sm_displace(struct sm *sm, raft_index index, const struct registry_registra
     if (is_host_reused) {
         host_check_reset(sm, index, it);
     }
-}
-
-static uint32_t registration_level(const struct sm *sm, const struct acl_rights *caller,
-                                   const struct registry_registration *it)
-{
-    const struct registry_root root = sm_registry(sm);
-    struct registry_item instance = {.node = it->node, .id = it->service_id};
-    struct rk_bytes *address = &instance.record.fields[REGISTRY_SERVICE_ADDRESS];
-    struct registry_item host;
-    struct rk_buf found;
-    struct rk_bytes node;
-    struct rk_bytes id;
-    uint32_t level = 0;
-
-    if (!sm_displace_is_new(sm, it) ||
-        !registry_record_read(REGISTRY_SERVICE, it->service_record, &instance.record)) {
-        return 0;
-    }
-    if (address->size == 0 &&
-        !registry_get(&root, REGISTRY_NODE, it->node, REGISTRY_BYTES(""), &host)) {
-        *address = node_address(&root, it, it->node);
-    }
-    rk_buf_init(&found, FOUND_SIZE_MAX);
-    registry_endpoint_find_failed(&root, UINT64_MAX, &instance, true, &found);
-    struct rk_bytes rest = rk_buf_bytes(&found);
-    while (registry_part_take(&rest, &node) && registry_part_take(&rest, &id)) {
-        const uint32_t own =
-            is_registered_by(it, node, id) ? 0 : sparing_level(&root, it, node, id);
-        level = own > level && is_authorized(sm, caller, node, id) ? own : level;
-    }
-    rk_buf_done(&found);
-    return level;
-}
-
-static uint32_t command_level(const struct sm *sm, const struct acl_rights *caller,
-                              struct rk_bytes command)
-{
-    struct sm_command it;
-    struct acl_rights rights;
-
-    if (command.size == 0 || sm_command_decode(command, &it) != RK_OK) {
-        return 0;
-    }
-    if (it.type == SM_COMMAND_GUARDED) {
-        return acl_rights_of(sm->registry.rows.root, it.guarded.accessor,
-                             it.guarded.allows_by_default, &rights)
-                   ? command_level(sm, &rights, it.guarded.command)
-                   : 0;
-    }
-    if (it.type == SM_COMMAND_ONCE || it.type == SM_COMMAND_APP_HEARTBEAT) {
-        return command_level(
-            sm, caller, it.type == SM_COMMAND_ONCE ? it.once.command : it.heartbeat.registration);
-    }
-    return registration_level(sm, caller, &it.registration);
-}
-
-uint32_t sm_displace_level(const struct sm *sm, struct rk_bytes command)
-{
-    const struct registry_root root = sm_registry(sm);
-
-    /* Only a failed instance can be spared, and usually there is none. */
-    return sm->feature_level < SM_ROLES_LEVEL &&
-                   (registry_tally(&root, REGISTRY_SERVICE).critical > 0 ||
-                    registry_tally(&root, REGISTRY_NODE).critical > 0)
-               ? command_level(sm, NULL, sm_command_unannotated(command))
-               : 0;
 }

@@ -16,8 +16,5 @@ bool sm_displace_is_new(const struct sm *sm, const struct registry_registration 
  * deregister. Appends the node name and the ID of each, both followed by a NUL. */
 void sm_displace(struct sm *sm, raft_index index, const struct registry_registration *it,
                  struct rk_bytes new_id, struct rk_buf *ret_displaced);
-/* Returns the feature level from which `command`, an encoded registration or heartbeat, spares the live instances at its
- * address and port. Returns 0 if there are none, or if the cluster has every such level. */
-uint32_t sm_displace_level(const struct sm *sm, struct rk_bytes command);
 
 #endif

@@ -24,9 +24,8 @@
  * SM_IMAGE_RECORD_SIZE_TARGET bytes or more, or with the last one of its table.
  */
 #include "base/codec.h"
-#include "base/feature_levels.h"
-#include "statemachine/feature.h"
 #include "statemachine/image/image_tables.h"
+#include "statemachine/levels.h"
 
 static void append_numbers(struct rk_buf *buf, const struct sm_root *root)
 {
@@ -62,7 +61,7 @@ static void append_entry(struct sm_image_writer *writer, struct rk_buf *buf)
 void sm_image_writer_init(struct sm_image_writer *writer, const struct sm_root *root)
 {
     *writer = (struct sm_image_writer){.root = *root};
-    if (root->feature_level > RK_FEATURE_LEVEL_FIRST) { /* else who reads it may not know it */
+    if (root->feature_level > SM_FIRST_LEVEL) { /* else who reads it may not know it */
         sm_history_writer_init(&writer->history, &root->history);
     }
 }

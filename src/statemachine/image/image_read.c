@@ -1,9 +1,9 @@
 /* image_read.c -- reads an image record by record, to build a state machine or only to verify it. */
 #include "base/assert.h"
-#include "base/feature_levels.h"
 #include "base/heap.h"
 #include "base/le.h"
 #include "statemachine/image/image_tables.h"
+#include "statemachine/levels.h"
 #include "statemachine/size.h"
 
 _Static_assert(RK_VALUE_SIZE_MAX + UNDO_VALUE_EXTRA <= SM_IMAGE_VALUE_SIZE_MAX,
@@ -213,7 +213,7 @@ static enum rk_status read_record(struct sm_image_reader *reader, uint8_t type,
         (type == reader->type && reader->size < SM_IMAGE_RECORD_SIZE_TARGET)) {
         return RK_CORRUPT;
     }
-    /* Reject tables above the backup's declared feature level, which older members could not read. */
+    /* Reject tables above the backup's declared feature level. */
     const uint32_t level = type == SM_IMAGE_QUEUES ? SM_QUEUES_LEVEL
                            : type == SM_IMAGE_APPS ? SM_APPS_LEVEL
                                                    : SM_VERSIONS_LEVEL;

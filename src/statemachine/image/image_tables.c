@@ -1,9 +1,8 @@
 #include "statemachine/image/image_tables.h"
 
-#include "base/feature_levels.h"
 #include "base/le.h"
 #include "statemachine/catalog.h"
-#include "statemachine/feature.h"
+#include "statemachine/levels.h"
 #include "statemachine/once.h"
 #include "statemachine/queue_rows.h"
 #include "statemachine/schemas.h"
@@ -82,7 +81,7 @@ static void feature_level_append(struct rk_buf *buf, const struct sm_root *root)
 {
     uint8_t level[4];
 
-    if (root->feature_level > RK_FEATURE_LEVEL_FIRST) {
+    if (root->feature_level > SM_FIRST_LEVEL) {
         rk_le_put_u32(level, root->feature_level);
         rk_buf_append(buf, level, sizeof(level));
     }
@@ -91,7 +90,7 @@ static void feature_level_append(struct rk_buf *buf, const struct sm_root *root)
 /* An unsupported level is accepted here, so that the node can reject it with a specific error. */
 static enum rk_status feature_level_read(struct sm *sm, struct rk_bytes body)
 {
-    if (body.size != 4 || rk_le_u32(body.data) <= RK_FEATURE_LEVEL_FIRST) {
+    if (body.size != 4 || rk_le_u32(body.data) <= SM_FIRST_LEVEL) {
         return RK_CORRUPT;
     }
     sm->feature_level = rk_le_u32(body.data);

@@ -1,6 +1,6 @@
 #include "statemachine/versions/erased.h"
 
-#include "base/feature_levels.h"
+#include "statemachine/levels.h"
 #include "statemachine/versions/rows.h"
 
 /* These affect the replicated state and must not change. */
@@ -168,7 +168,7 @@ void erased_add(struct sm_versions *versions, struct sm_versions_scope scope,
     struct row_key row;
     struct erasure inner;
 
-    if (versions->entry.feature_level < SM_REVERT_LEVEL) {
+    if (!sm_rules_at(versions->entry.feature_level).reverts_strictly) {
         gaps_add(versions, scope.key, scope, newest);
         return;
     }

@@ -1,6 +1,6 @@
 #include "statemachine/versions/evict.h"
 
-#include "base/feature_levels.h"
+#include "statemachine/levels.h"
 #include "statemachine/versions/timeline.h"
 #include "statemachine/versions/victim.h"
 
@@ -342,7 +342,8 @@ void evict_to_limit(struct sm_versions *versions)
 {
     const uint64_t limit = versions_limit(&versions->state);
     const uint32_t level = versions->entry.feature_level;
-    const uint64_t slack = limit / (level >= SM_EVICTION_LEVEL ? SLACK_DIVISOR : SLACK_DIVISOR_7);
+    const uint64_t slack =
+        limit / (sm_rules_at(level).protects_quiet_keys ? SLACK_DIVISOR : SLACK_DIVISOR_7);
     uint64_t work = 0;
 
     while (work < ENTRY_WORK_MAX && versions->records.root != NULL) {

@@ -1,6 +1,6 @@
 #include "statemachine/versions/revert.h"
 
-#include "base/feature_levels.h"
+#include "statemachine/levels.h"
 #include "statemachine/versions/erased.h"
 #include "statemachine/versions/rows.h"
 
@@ -12,7 +12,7 @@ enum sm_versions_status sm_revert_plan_init(struct sm_revert_plan *plan, const s
 
     *plan = (struct sm_revert_plan){.root = root,
                                     .revert = *revert,
-                                    .is_strict = root->feature_level >= SM_REVERT_LEVEL,
+                                    .is_strict = sm_rules_at(root->feature_level).reverts_strictly,
                                     .rest = revert->changes,
                                     .last_key = revert->after};
     if (revert->changes.size > 0) {

@@ -1,7 +1,7 @@
 #include "statemachine/versions/store.h"
 
 #include "base/assert.h"
-#include "base/feature_levels.h"
+#include "statemachine/levels.h"
 #include "statemachine/sm_internal.h"
 #include "statemachine/versions/evict.h"
 #include "statemachine/versions/gaps.h"
@@ -35,7 +35,7 @@ static uint64_t entry_position(const struct sm_versions *versions)
 
 static bool has_timeline(const struct sm_versions *versions)
 {
-    return versions->state.is_enabled && versions->entry.feature_level >= SM_TIMELINE_LEVEL;
+    return versions->state.is_enabled && sm_rules_at(versions->entry.feature_level).has_timeline;
 }
 
 /* Sets the time of the current entry. This never sets the clock back. */
@@ -270,7 +270,7 @@ static void change_excludes(struct sm_versions *versions, struct rk_bytes exclud
     }
     /* Excluded prefixes need no gap, because reads at any index now ignore their keys. */
     for (struct rk_bytes rest = excludes; sm_versions_exclude_next(&rest, &scope.key);) {
-        if (versions->entry.feature_level >= PURGE_EXCLUDED_LEVEL) {
+        if (sm_rules_at(versions->entry.feature_level).cuts_out_excluded) {
             (void)versions_purge(versions, scope);
         } else {
             (void)evict_scope(versions, scope);

@@ -1,6 +1,6 @@
 #include "statemachine/versions/victim.h"
 
-#include "base/feature_levels.h"
+#include "statemachine/levels.h"
 #include "statemachine/versions/rows.h"
 
 enum {
@@ -251,7 +251,7 @@ static void choose_oldest(const struct samples *samples, struct victim *victim)
 
 struct victim victim_choose(const struct omap_node *records, uint64_t seed, uint32_t feature_level)
 {
-    const bool counts_writes = feature_level >= SM_EVICTION_LEVEL;
+    const bool counts_writes = sm_rules_at(feature_level).protects_quiet_keys;
     struct victim victim = {.is_flat = false};
     struct samples samples;
 

@@ -94,7 +94,8 @@ void oracle_announced(struct world *world, raft_index index, const struct sm_com
     const bool is_in =
         command->type == SM_COMMAND_REGISTER || command->type == SM_COMMAND_REGISTER_DISPLACING;
 
-    if (!is_in && command->type != SM_COMMAND_DEREGISTER) {
+    if (!is_in && command->type != SM_COMMAND_DEREGISTER &&
+        command->type != SM_COMMAND_CATALOG_DEREGISTER) {
         return;
     }
     const struct rk_bytes node = is_in ? command->registration.node : command->deregister.node;

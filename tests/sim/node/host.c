@@ -6,7 +6,6 @@
 #include "base/feature_levels.h"
 #include "base/heap.h"
 #include "sim/node/world.h"
-#include "statemachine/feature.h"
 
 struct place host_enter(struct host *host)
 {
@@ -321,7 +320,6 @@ static enum rk_status open_node(struct host *host, struct high_water *water, cha
         .store = host->store,
         .water = water,
         .snaps = store_snapshots(host),
-        .new_cluster_path = host->new_cluster_path,
         .cluster_exists_path = host->cluster_exists_path,
         .board = host->board,
     };

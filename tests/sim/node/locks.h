@@ -57,8 +57,7 @@ struct lease_model {
 
 /* The lock's queue according to the committed log. Times are cluster times. */
 struct queue_model {
-    bool is_supported; /* a join is committed, so the cluster has the feature level */
-    bool exists;       /* from the first wait until nobody waits and the lock is available */
+    bool exists; /* from the first wait until nobody waits and the lock is available */
     struct place_model places[PLACES_MAX];
     uint32_t count;
     struct lease_model leases[LEASES_MAX];

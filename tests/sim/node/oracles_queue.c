@@ -130,7 +130,7 @@ void oracle_queue_session_ended(struct world *world, const struct session_model 
 
 void oracle_queue_restored(struct world *world, const struct rk_frame *frame)
 {
-    world->queue = (struct queue_model){.is_supported = world->queue.is_supported};
+    world->queue = (struct queue_model){0};
     for (raft_index index = 1; index < frame->index; index++) {
         struct hold_model *hold = &world->committed[index].hold;
         hold->end_index = hold->end_index != 0 ? hold->end_index : frame->index;
@@ -231,7 +231,6 @@ void oracle_queue_committed(struct world *world, const struct rk_frame *frame,
     if (command->type == SM_COMMAND_QUEUE_JOIN || command->type == SM_COMMAND_QUEUE_LEAVE) {
         struct session_model *session = oracle_session(world, &command->queue.session);
         RK_ASSERT(session != NULL);
-        queue->is_supported = true;
         if (!session->is_alive) {
             world->committed[frame->index].gone_session = session;
         } else if (command->type == SM_COMMAND_QUEUE_JOIN) {

@@ -100,7 +100,6 @@ void store_make(struct host *host)
     char path[PATH_SIZE];
     const int failed = mkdir(directory_of(host, path), 0700);
     RK_ASSERT(failed == 0);
-    (void)file_of(host, "new-cluster", host->new_cluster_path);
     (void)file_of(host, "cluster-exists", host->cluster_exists_path);
     (void)sim_heap_use(before);
 }

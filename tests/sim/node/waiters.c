@@ -13,8 +13,7 @@ static void ask(struct world *world, struct holder *holder)
         tape_log_between(&world->tape, TAPE_CLIENT, QUEUE_MS_MIN, QUEUE_MS_MAX);
     struct op *op = op_new(world, OP_QUEUE);
 
-    /* Below the queue's feature level, a request without a body is a transaction, which the oracles do not model. */
-    if (!world->queue.is_supported || tape_draw(&world->tape, TAPE_CLIENT, 4) == 3) {
+    if (tape_draw(&world->tape, TAPE_CLIENT, 4) == 3) {
         (void)snprintf(op->body, sizeof(op->body), "%u", op->number);
     }
     (void)snprintf(op->target, sizeof(op->target), "/v1/kv/lock?acquire=%s&queue=%ums",

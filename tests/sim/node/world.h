@@ -117,7 +117,6 @@ struct host {
     struct log_snapshot kept[LOG_SNAPSHOTS_MAX]; /* saved by store_keep() */
     uint32_t kept_count;
     struct simfs *files; /* its snapshots */
-    char new_cluster_path[PATH_SIZE];
     char cluster_exists_path[PATH_SIZE];
     uint64_t incarnation;
     struct image durable;

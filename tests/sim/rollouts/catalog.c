@@ -2,7 +2,6 @@
  *
  * The node, the service and the check all have the name of the instance as their ID. */
 #include "base/assert.h"
-#include "base/feature_levels.h"
 #include "registry/check.h"
 #include "registry/report.h"
 #include "sim/rollouts/world.h"
@@ -128,7 +127,7 @@ struct offer catalog_offer(const struct instance *instance)
     const struct sm_app app = cluster_app();
     const struct sm_app_target target = sm_app_target(cluster_root(), &app, name, name);
     const uint64_t number = target.number;
-    const bool has_turn = world.has_policy && cluster_root()->feature_level >= SM_GUARANTEES_LEVEL;
+    const bool has_turn = world.has_policy;
 
     return (struct offer){
         .version = cluster_version(number),

@@ -204,8 +204,7 @@ bool cluster_control(enum sm_app_action action, uint64_t number, bool is_hurried
 
 void cluster_freeze(bool is_frozen)
 {
-    if (world.needs_evidence &&
-        cluster_apply((struct sm_command){.type = SM_COMMAND_APP_FREEZE,
+    if (cluster_apply((struct sm_command){.type = SM_COMMAND_APP_FREEZE,
                                           .app_freeze.is_lifted = !is_frozen})) {
         trace("operator: %s", is_frozen ? "freeze" : "unfreeze");
         world.counts[COUNT_FREEZE] += is_frozen;
@@ -332,7 +331,6 @@ void cluster_tick(void)
     if (proposal_is_due(&cluster.plan)) {
         (void)status_refresh(); /* instances that come and go change the number of chosen ones */
         plan_trace(rk_buf_bytes(&cluster.plan.items));
-        RK_ASSERT(sm_plans_level(rk_buf_bytes(&cluster.plan.items)) <= cluster.root.feature_level);
         (void)cluster_apply((struct sm_command){.type = SM_COMMAND_APP_PLAN,
                                                 .app_plan = rk_buf_bytes(&cluster.plan.items)});
         rk_buf_reset(&cluster.plan.items);
@@ -371,22 +369,6 @@ void cluster_blind(void)
     trace("cluster: cannot judge health for %u ms", duration_ms);
     world.counts[COUNT_BLINDNESS]++;
     cluster.blind_until_ms = world.now_ms + duration_ms;
-}
-
-static void level_set(uint32_t level)
-{
-    trace("cluster: has feature level %u", level);
-    (void)cluster_apply(
-        (struct sm_command){.type = SM_COMMAND_FEATURE_LEVEL, .feature_level.level = level});
-}
-
-void cluster_upgrade(void)
-{
-    if (!world.can_ask) {
-        world.can_ask = world.is_upgraded = world.needs_evidence = true;
-        world.counts[COUNT_UPGRADE] += world.status.candidate != 0;
-        level_set(SM_INCONCLUSIVE_LEVEL);
-    }
 }
 
 static void state_replace(struct sm *sm)
@@ -491,10 +473,8 @@ void cluster_open(void)
         rk_buf_init(&cluster.backup.bodies[i], SM_IMAGE_RECORD_SIZE_MAX);
     }
     planner_renew();
-    level_set(world.is_upgraded ? SM_GUARANTEES_LEVEL : SM_APPS_LEVEL);
-    if (world.needs_evidence) {
-        level_set(world.can_ask ? SM_INCONCLUSIVE_LEVEL : SM_EVIDENCE_LEVEL);
-    }
+    (void)cluster_apply((struct sm_command){.type = SM_COMMAND_FEATURE_LEVEL,
+                                            .feature_level.level = RK_FEATURE_LEVEL_MAX});
 }
 
 void cluster_close(void)

@@ -24,7 +24,6 @@
     X(BLINDNESS, "periods of unknown health")                        \
     X(SNAPSHOT, "snapshots loaded")                                  \
     X(RESTORE, "backups restored")                                   \
-    X(UPGRADE, "upgrades during a rollout")                          \
     X(EXPIRY, "TTLs expired")                                        \
     X(REAP, "instances removed as failed")                           \
     X(SLOW_START, "slow starts")                                     \

@@ -127,7 +127,7 @@ static void write_greedy(void)
 
 static bool hurry_draw(void)
 {
-    return one_in(TAPE_MEMBER, 5) && world.is_upgraded;
+    return one_in(TAPE_MEMBER, 5);
 }
 
 static void promote(void)
@@ -165,10 +165,9 @@ static void freeze_or_lift(void)
 
 static void hotfix(void)
 {
-    if (world.needs_evidence) {
-        const uint32_t value = value_new(EFFECT_NONE);
-        cluster_hotfix(setting_draw(), value);
-    }
+    const uint32_t value = value_new(EFFECT_NONE);
+
+    cluster_hotfix(setting_draw(), value);
 }
 
 static void define(void)
@@ -258,7 +257,6 @@ static const struct event {
     {3, 4, hotfix, NULL},
     {4, 6, define, NULL},
     {4, 4, back_up_or_restore, NULL},
-    {3, 1, cluster_upgrade, NULL},
     {3, 3, cluster_elect, NULL},
     {2, 4, cluster_blind, NULL},
     {4, 2, cluster_reload, NULL},

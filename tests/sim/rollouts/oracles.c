@@ -2,7 +2,7 @@
  *
  * These are all the conditions under which the guarantees are checked:
  *
- * - Policy. The app has a policy, and the cluster has SM_GUARANTEES_LEVEL. Holding back needs only the level. `--now` exempts
+ * - Policy. The app has a policy. Holding back does not need one. `--now` exempts
  *   the version that it makes stable from pacing.
  * - Detection. The cluster may act on facts that are DETECTION_MS old. An instance that died so recently counts towards
  *   percentages, and its death counts against the version that it is then assigned.
@@ -10,7 +10,7 @@
  *   down for longer counts as already unhealthy.
  * - Replacement. Any instance that becomes healthy can replace a switched one whose `app run` has ended, or that a
  *   restore has removed from the catalog.
- * - Legacy. After a restore, an upgrade or a new policy, the cluster does not know which changes have passed a first step.
+ * - Legacy. After a restore or a new policy, the cluster does not know which changes have passed a first step.
  *   Exposure is checked for the changes that follow once each instance runs the stable version or has switched.
  * - Cures. An instance that does not serve is not exposed by trying a candidate that has served, if no pause is ahead, and
  *   most of the instances without that candidate are down or gone.
@@ -94,7 +94,7 @@ static bool is_recent(uint64_t time_ms)
 
 static bool is_guaranteed(void)
 {
-    return world.has_policy && world.is_upgraded && !is_recent(facts.exempt_ms);
+    return world.has_policy && !is_recent(facts.exempt_ms);
 }
 
 static bool has_timed_out(uint64_t time_ms)
@@ -279,7 +279,7 @@ static void outage_follow(void)
                       (instance->phase != PHASE_RETIRED ||
                        facts.instances[i].alive_ms + round_ms() >= facts.idle_ms);
     }
-    if (world.needs_evidence && down_count > serving_count && !has_pause_from(world.status.step)) {
+    if (down_count > serving_count && !has_pause_from(world.status.step)) {
         facts.curable_ms = world.now_ms;
     }
 }
@@ -362,7 +362,7 @@ static void withdraw(uint32_t version)
 {
     for (uint32_t i = 0; i < SETTINGS; i++) {
         uint32_t *withdrawn = &facts.withdrawn.values[i];
-        if (world.is_upgraded && world.versions[version].values[i] == world.keys.values[i] &&
+        if (world.versions[version].values[i] == world.keys.values[i] &&
             facts.written_indexes[i] <= cluster_app().merged_index) {
             *withdrawn = world.keys.values[i];
         }
@@ -623,7 +623,7 @@ void oracles_on_hotfix(const struct status *before, uint32_t setting, uint32_t v
 
 void oracles_tick(void)
 {
-    if (!world.has_policy || !world.is_upgraded) {
+    if (!world.has_policy) {
         facts.exempt_ms = world.now_ms;
     }
     if (facts.unpaced_version != world.status.stable) {

@@ -200,7 +200,6 @@ static void progress_check(uint32_t ending)
 {
     const struct sm_app_policy *policy = &world.knobs.policy;
 
-    cluster_upgrade();
     cluster_freeze(false);
     world.is_database_small = false;
     if (!world.has_policy) {

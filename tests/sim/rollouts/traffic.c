@@ -23,7 +23,7 @@ static struct {
 void traffic_open(void)
 {
     memset(&traffic, 0, sizeof(traffic));
-    traffic.is_sent = world.is_upgraded && one_in(TAPE_KNOB, 3);
+    traffic.is_sent = one_in(TAPE_KNOB, 3);
     if (traffic.is_sent) {
         world.knobs.policy.traffic_interval_ms = TICK_MS;
         world.knobs.policy.warm_up_ms = 1000ULL * draw(TAPE_KNOB, 3);

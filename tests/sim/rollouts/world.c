@@ -112,7 +112,4 @@ void world_begin(struct tape *tape, bool is_traced)
     knobs->deregisters_itself = one_in(TAPE_KNOB, 5);
     knobs->keeps_names = !one_in(TAPE_KNOB, 2);
     knobs->has_slow_log = one_in(TAPE_KNOB, 2);
-    world.is_upgraded = !one_in(TAPE_KNOB, 8);
-    world.needs_evidence = world.is_upgraded && !one_in(TAPE_KNOB, 7);
-    world.can_ask = world.needs_evidence && !one_in(TAPE_KNOB, 6);
 }

@@ -170,9 +170,6 @@ struct world {
     uint64_t chose_dead_ms;
     struct knobs knobs;
     bool has_policy;
-    bool is_upgraded;    /* the cluster has SM_GUARANTEES_LEVEL */
-    bool needs_evidence; /* it has SM_EVIDENCE_LEVEL */
-    bool can_ask;        /* it has SM_INCONCLUSIVE_LEVEL */
     bool is_frozen;
     bool is_leaderless; /* no request reaches the cluster */
     bool is_database_small;
@@ -255,7 +252,6 @@ void cluster_hotfix(uint32_t setting, uint32_t value);
 void cluster_count(const struct traffic_sample *sample);
 void cluster_elect(void);
 void cluster_blind(void);
-void cluster_upgrade(void);
 void cluster_reload(void);
 void cluster_back_up(void);
 void cluster_restore(void);

@@ -6,10 +6,12 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/feature_levels.h"
 #include "base/frame.h"
 #include "base/heap.h"
 #include "base/net/http_status.h"
 #include "base/text/parse.h"
+#include "statemachine/sm_internal.h"
 
 struct harness harness;
 
@@ -38,10 +40,16 @@ static void node_lead(struct node_view *node)
     member->is_seen = true;
 }
 
+void harness_set_level(uint32_t level)
+{
+    harness.sm->feature_level = level;
+}
+
 void harness_open(void)
 {
     memset(&harness, 0, sizeof(harness));
     harness.sm = sm_new();
+    harness_set_level(RK_FEATURE_LEVEL_MAX);
     harness.options.key_size_max = RK_KEY_SIZE_MAX;
     harness.options.value_size_max = RK_VALUE_SIZE_MAX;
     snprintf(harness.options.datacenter, sizeof(harness.options.datacenter), "%s", "dc1");

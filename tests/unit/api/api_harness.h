@@ -47,6 +47,9 @@ struct harness {
 extern struct harness harness;
 
 /* A Check fixture: an empty store on a node that leads a cluster of one. */
+/* The state begins at the highest feature level. A lower one has the rules by which old logs are replayed. */
+void harness_set_level(uint32_t level);
+
 void harness_open(void);
 void harness_close(void);
 

@@ -146,11 +146,13 @@ END_TEST
 START_TEST(too_many_tokens_are_refused_until_some_are_forgotten)
 {
     char text[32];
-    for (uint32_t i = 0; i < SM_TOKENS_MAX; i++) {
-        (void)snprintf(text, sizeof(text), "t%u", i);
+    uint32_t count = 0;
+
+    do {
+        (void)snprintf(text, sizeof(text), "t%u", count++);
         token(text);
-        ck_assert_uint_eq(put("/v1/kv/n", "1")->status, 200);
-    }
+    } while (put("/v1/kv/n", "1")->status == 200 && count <= SM_TOKENS_MAX);
+    ck_assert_uint_gt(count, SM_TOKENS_MAX / 2); /* one client does not get all of the room */
     token("one-more");
     expect("PUT", "/v1/kv/n", "2", 429, "Too many Idempotency-Keys are remembered");
     ck_assert_str_eq(header("X-Raftkv-Outcome"), "not-done");

@@ -13,8 +13,7 @@ void fixture_open(void)
 {
     sm = sm_new();
     last_index = 0;
-    fixture = (struct fixture){.definition = {.name = bytes_of("shop")},
-                               .feature_level = RK_FEATURE_LEVEL_MAX};
+    fixture = (struct fixture){.definition = {.name = bytes_of("shop")}};
     rk_buf_init(&fixture.text, 16 << 20);
     rk_buf_init(&string, 16 << 20);
 }
@@ -88,7 +87,7 @@ const char *fixture_merge(void)
     struct sm_root root = sm_view(sm);
     struct app_merge *merge = &fixture.merge;
 
-    root.feature_level = fixture.feature_level;
+    root.feature_level = RK_FEATURE_LEVEL_MAX;
     app_merge_done(merge);
     app_merge(&root, &fixture.definition, merge);
     if (merge->fault == SM_APP_OK) {

@@ -11,7 +11,6 @@
 struct fixture {
     struct sm_app_definition definition;
     struct app_merge merge; /* of the last fixture_merge() */
-    uint32_t feature_level; /* at which fixture_merge() merges */
     struct rk_buf text;     /* for the test's own use */
 };
 

@@ -139,7 +139,6 @@ static inline void live_until_cure(void)
 static inline void harm_open(void)
 {
     rollout_open();
-    evidence_enable();
     is_well = gets_requests = always;
     serves_well = NULL;
     is_outage = false;

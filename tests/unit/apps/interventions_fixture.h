@@ -4,16 +4,8 @@
 
 #include "apps/hotfix.h"
 #include "apps/json.h"
-#include "base/feature_levels.h"
 #include "statemachine/apps/freeze.h"
 #include "unit/apps/held_fixture.h"
-
-static inline void app_open(void)
-{
-    rollout_open();
-    (void)apply((struct sm_command){.type = SM_COMMAND_FEATURE_LEVEL,
-                                    .feature_level.level = SM_EVIDENCE_LEVEL});
-}
 
 static inline enum sm_reason freeze_apply(const char *prefix, struct sm_command_app_freeze command)
 {

@@ -26,17 +26,11 @@ static inline void rollout_open(void)
 {
     apps_open();
     (void)apply((struct sm_command){.type = SM_COMMAND_FEATURE_LEVEL,
-                                    .feature_level.level = SM_GUARANTEES_LEVEL});
+                                    .feature_level.level = RK_FEATURE_LEVEL_MAX});
     memset(&fleet, 0, sizeof(fleet));
     fleet.planner = app_planner_new();
     fleet.definition = definition_of("a", "a.json");
     fleet.definition.policy = sm_app_policy_default();
-}
-
-static inline void evidence_enable(void)
-{
-    (void)apply((struct sm_command){.type = SM_COMMAND_FEATURE_LEVEL,
-                                    .feature_level.level = SM_INCONCLUSIVE_LEVEL});
 }
 
 static inline void rollout_close(void)

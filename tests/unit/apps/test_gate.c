@@ -287,7 +287,6 @@ START_TEST(shared_part_of_a_joined_import_waits)
     struct sm_app_definition staging = STAGING;
     struct sm_app_definition prod = PROD;
 
-    evidence_enable();
     staging.is_spring = prod.is_spring = true;
     staging.profile = bytes_of(_i == 0 ? "" : "staging");
     quick_assert(definition_store(staging) == SM_DONE && definition_store(prod) == SM_DONE);

@@ -53,7 +53,7 @@ static void setup(void)
 {
     secured_open();
     apply(&(struct sm_command){.type = SM_COMMAND_FEATURE_LEVEL,
-                               .feature_level.level = SM_APPS_LEVEL});
+                               .feature_level.level = RK_FEATURE_LEVEL_MAX});
     secured_do("PUT history/config", "{'Enabled':true}");
     store("team/shared.yaml", "log: info");
     store("c/shop.yaml", "port: 1");

@@ -1,7 +1,7 @@
 /* Which settings each attempt has after failures, aborts and rollbacks. */
 #include "apps/explain.h"
-#include "base/feature_levels.h"
 #include "held_fixture.h"
+#include "statemachine/levels.h"
 
 static void begin(const char *steps, const char *first, const char *second)
 {

@@ -1,5 +1,5 @@
 /* Freezes and hotfixes. */
-#include "base/feature_levels.h"
+#include "statemachine/levels.h"
 #include "unit/apps/interventions_fixture.h"
 
 /* -- freezes -- */
@@ -148,19 +148,27 @@ START_TEST(freezes_are_bounded_even_by_a_restore)
 }
 END_TEST
 
-static void level_raise(void)
+static void level_raise(uint32_t level)
 {
-    (void)apply((struct sm_command){.type = SM_COMMAND_FEATURE_LEVEL,
-                                    .feature_level.level = SM_LASTING_FREEZES_LEVEL});
+    (void)apply(
+        (struct sm_command){.type = SM_COMMAND_FEATURE_LEVEL, .feature_level.level = level});
+}
+
+static void return_to_level_11(void)
+{
+    apps_close();
+    apps_open();
+    level_raise(11);
 }
 
 START_TEST(shortening_a_freeze_needs_its_index_from_level_12)
 {
     struct sm_command_app_freeze brief = {.duration_ms = 1000};
 
+    return_to_level_11();
     freeze("a");
     ck_assert_int_eq(freeze_apply("a", brief), SM_DONE);
-    level_raise();
+    level_raise(12);
     freeze("a");
     ck_assert_int_eq(freeze_apply("a", brief), SM_KEY_EXISTS);
     brief.index = sm_freezes_index(now());
@@ -174,15 +182,16 @@ END_TEST
 START_TEST(freeze_of_all_apps_always_has_room_from_level_12)
 {
     const struct sm_command_app_freeze lasting = {.duration_ms = 0};
-    struct replica backup = replica_at_level(SM_LASTING_FREEZES_LEVEL);
+    struct replica backup = replica_at_level(12);
     char prefix[16];
 
+    return_to_level_11();
     for (uint32_t i = 0; i < SM_FREEZES_MAX; i++) {
         (void)snprintf(prefix, sizeof(prefix), "p%u.", i);
         freeze(prefix);
     }
     ck_assert_int_eq(freeze_apply("", lasting), SM_TOO_MANY_SERVICES);
-    level_raise();
+    level_raise(12);
     freeze("");
     ck_assert_int_eq(freeze_apply("a", lasting), SM_TOO_MANY_SERVICES);
     replica_restore(&backup, &replica);
@@ -509,7 +518,7 @@ END_TEST
 
 TEST_SUITE(interventions)
 {
-    tcase_add_checked_fixture(tcase, app_open, rollout_close);
+    tcase_add_checked_fixture(tcase, rollout_open, rollout_close);
     tcase_add_loop_test(tcase, change_waits_until_every_covering_freeze_is_lifted, 0, 2);
     tcase_add_test(tcase, merge_and_promotion_in_flight_do_not_pass_a_new_freeze);
     tcase_add_test(tcase, promotion_lets_one_change_through);

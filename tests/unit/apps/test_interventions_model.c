@@ -161,7 +161,7 @@ START_TEST(random_sequences_keep_freezes_and_hotfixes_exact)
 {
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
         rollout_close();
-        app_open();
+        rollout_open();
         memset(&model, 0, sizeof(model));
         rk_prng_seed(&model.prng, seed);
         steps_set(seed % 4 == 0 ? "" : "1,100%");
@@ -182,6 +182,6 @@ END_TEST
 
 TEST_SUITE(interventions_model)
 {
-    tcase_add_checked_fixture(tcase, app_open, rollout_close);
+    tcase_add_checked_fixture(tcase, rollout_open, rollout_close);
     tcase_add_test(tcase, random_sequences_keep_freezes_and_hotfixes_exact);
 }

@@ -1,15 +1,7 @@
 /* The choice of a canary that can be blamed, after a retry and beside other apps. */
-#include "base/feature_levels.h"
 #include "unit/apps/rollout_fixture.h"
 
 enum { COUNT = 5 };
-
-static void blame_open(void)
-{
-    rollout_open();
-    (void)apply((struct sm_command){.type = SM_COMMAND_FEATURE_LEVEL,
-                                    .feature_level.level = SM_EVIDENCE_LEVEL});
-}
 
 START_TEST(retry_does_not_choose_a_canary_that_has_not_answered_since_it_failed)
 {
@@ -263,7 +255,7 @@ END_TEST
 
 TEST_SUITE(rollout_blame)
 {
-    tcase_add_checked_fixture(tcase, blame_open, rollout_close);
+    tcase_add_checked_fixture(tcase, rollout_open, rollout_close);
     tcase_add_loop_test(tcase, retry_does_not_choose_a_canary_that_has_not_answered_since_it_failed,
                         0, 2);
     tcase_add_loop_test(tcase, next_change_waits_for_a_sign_of_life_from_a_returning_canary, 0, 3);

@@ -292,7 +292,6 @@ START_TEST(refused_abort_names_a_freeze_only_while_there_is_one)
     const struct sm_command abort_command = control_command(SM_APP_ABORT, 0);
     struct sm_result result;
 
-    evidence_enable();
     fleet_start("1", 1);
     ck_assert_int_eq(apply(freeze), SM_DONE);
     push(V2);

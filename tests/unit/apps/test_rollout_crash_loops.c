@@ -155,7 +155,6 @@ static void live(uint64_t duration_ms)
  * are reported, and from 8 on they are late too. */
 static void canary_start(int variant)
 {
-    evidence_enable();
     memset(heard_ms, 0, sizeof(heard_ms));
     for (uint32_t i = 0; i < COUNT; i++) {
         programs[i] = (struct program){.id = i};

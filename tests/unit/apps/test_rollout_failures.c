@@ -292,6 +292,10 @@ START_TEST(network_fault_pauses_only_a_rollout_that_it_affects)
         fall_silent(2);
     }
     wait_ms(TIMEOUT_MS + MARGIN_MS);
+    if (_i == 3) {
+        EXPECT("running 1 1111"); /* the candidate may have harmed them, so it steps back */
+        return;
+    }
     EXPECT(_i < 2 ? "paused/pause 2 2111" : "paused/health-unknown 1 2111");
     app_planner_suspect_network(fleet.planner, false);
     wait_ms(TIMEOUT_MS - MARGIN_MS);

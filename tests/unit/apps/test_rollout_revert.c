@@ -1,5 +1,4 @@
 /* A canary that has returned to the stable version by itself, and whose probe a new leader runs before its heartbeat arrives. */
-#include "base/feature_levels.h"
 #include "statemachine/apps/revert.h"
 #include "unit/apps/rollout_fixture.h"
 
@@ -57,8 +56,6 @@ static void canary_adopt(void)
 static void revert_open(void)
 {
     rollout_open();
-    (void)apply((struct sm_command){.type = SM_COMMAND_FEATURE_LEVEL,
-                                    .feature_level.level = SM_EVIDENCE_LEVEL});
     fleet_start("1,pause,100%", 2);
 }
 

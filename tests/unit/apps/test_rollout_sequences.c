@@ -78,7 +78,6 @@ END_TEST
 /* The canary was already down, so it leaves no slot behind. _i: its successor arrives, or the app was scaled to zero. */
 START_TEST(deferral_waits_for_the_successor_of_the_only_canary)
 {
-    evidence_enable();
     fleet_start("1", 1);
     update(0, REGISTRY_CRITICAL);
     push(V2);
@@ -140,7 +139,7 @@ END_TEST
 
 START_TEST(crashed_instance_that_recovers_after_a_restore_waits_for_its_turn)
 {
-    struct replica backup = replica_at_level(SM_GUARANTEES_LEVEL);
+    struct replica backup = replica_at_level(RK_FEATURE_LEVEL_MAX);
     struct sm_app app;
 
     fleet_start("1", 0);
@@ -198,7 +197,6 @@ END_TEST
 /* _i: during the second trial, nothing happens; a change is aborted; the holder returns, and is slow to start. */
 START_TEST(holder_of_an_earlier_rollback_does_not_undo_the_next)
 {
-    evidence_enable();
     fleet.definition.policy.max_unavailable = (struct sm_app_amount){SM_APP_INSTANCES, 2};
     rollback_hang(2);
     leave(0);
@@ -257,9 +255,8 @@ END_TEST
 /* All instances are restarting when a backup that lacks them is restored. */
 START_TEST(slots_of_a_hurried_switch_give_no_turns_after_a_restore)
 {
-    struct replica backup = replica_at_level(SM_EVIDENCE_LEVEL);
+    struct replica backup = replica_at_level(RK_FEATURE_LEVEL_MAX);
 
-    evidence_enable();
     fleet_start("1", 0);
     replica_restore(&backup, &replica);
     while (fleet.count < 4) {
@@ -308,7 +305,6 @@ END_TEST
 /* _i: whether the candidate hangs too. The probe's time has nearly run out for each canary when it gets the candidate. */
 START_TEST(stops_of_canaries_that_were_already_hanging_do_not_fail_their_fix)
 {
-    evidence_enable();
     fleet.definition.policy.max_unavailable = (struct sm_app_amount){SM_APP_INSTANCES, 2};
     rollout_start("2,100%", 4);
     for (uint32_t i = 0; i < 2; i++) {
@@ -385,7 +381,6 @@ END_TEST
 /* A removed holder stalls the app once the others are down. Instance 2 was about to try version 3 as a cure. */
 START_TEST(stalled_canary_keeps_its_place_from_an_instance_that_has_not_tried_its_candidate)
 {
-    evidence_enable();
     fleet.definition.policy.max_unavailable = (struct sm_app_amount){SM_APP_PERCENT, 50};
     rollout_start("1,100%", 6);
     update(0, REGISTRY_CRITICAL);

@@ -13,7 +13,6 @@ static bool detects_network; /* the cluster takes the silence for a network faul
 static void silence_open(void)
 {
     rollout_open();
-    evidence_enable();
     memset(lives, 0, sizeof(lives));
     is_fatal = changes_ids = detects_network = false;
 }

@@ -434,7 +434,7 @@ END_TEST
 
 START_TEST(restore_keeps_the_slot_of_a_removed_instance)
 {
-    struct replica backup = replica_at_level(SM_GUARANTEES_LEVEL);
+    struct replica backup = replica_at_level(RK_FEATURE_LEVEL_MAX);
 
     promotion_start();
     hang(0);
@@ -457,9 +457,8 @@ END_TEST
 /* In the backup, the holder is healthy and has rejected the stable version. */
 START_TEST(health_in_a_backup_does_not_free_the_slot_of_a_holder)
 {
-    struct replica backup = replica_at_level(SM_EVIDENCE_LEVEL);
+    struct replica backup = replica_at_level(RK_FEATURE_LEVEL_MAX);
 
-    evidence_enable();
     promotion_start();
     reject(0);
     replica_restore(&backup, &replica);
@@ -482,7 +481,6 @@ END_TEST
 /* The canary of an earlier change has died, and has the only slot once the other instances are down. */
 START_TEST(step_back_without_a_slot_is_reported_as_a_stall)
 {
-    evidence_enable();
     fleet.definition.policy.max_unavailable = (struct sm_app_amount){SM_APP_PERCENT, 50};
     rollout_start("1,pause", 8);
     fall_silent(0);
@@ -508,7 +506,6 @@ START_TEST(holder_that_is_long_gone_does_not_block_a_step_back)
 {
     const uint32_t last = _i == 2 ? 3 : 7;
 
-    evidence_enable();
     fleet.definition.policy.max_unavailable = (struct sm_app_amount){SM_APP_PERCENT, 50};
     rollout_start("1", 8);
     fall_silent(0);
@@ -557,6 +554,7 @@ START_TEST(restarted_canary_does_not_return_to_a_former_candidate)
     ck_assert_uint_eq(target_of(0), 2);
     send_report(0, 1, 0, SM_APP_REASON_NONE);
     ck_assert_uint_eq(target_of(0), 1);
+    tick();
     tick();
     EXPECT(_i == 0 ? "running 1 311" : "aborted/requested 1 111");
 }

@@ -1,5 +1,4 @@
 /* What the leader says about a rollout: the cause of its wait, and its timeline. */
-#include "base/feature_levels.h"
 #include "unit/apps/rollout_fixture.h"
 
 static const struct timeline *timeline_now(void)
@@ -220,6 +219,7 @@ START_TEST(move_that_was_skipped_is_no_event)
     update(0, REGISTRY_CRITICAL);
     (void)apply(plan);
     tick();
+    tick();
     EXPECT("running 1 12");
     ck_assert_str_eq(events_from(2), "Chose c1 on h.");
 }
@@ -237,8 +237,6 @@ END_TEST
 
 START_TEST(trial_of_a_cure_is_not_shown_as_a_second_canary)
 {
-    (void)apply((struct sm_command){.type = SM_COMMAND_FEATURE_LEVEL,
-                                    .feature_level.level = SM_EVIDENCE_LEVEL});
     rollout_start("1,100%", 3);
     adopt(0);
     update(1, REGISTRY_CRITICAL);

@@ -1,5 +1,4 @@
 /* Rollouts of instances that stay healthy, and send request counts. Durations are in intervals of five seconds. */
-#include "base/feature_levels.h"
 #include "unit/apps/traffic_fixture.h"
 
 START_TEST(bad_traffic_fails_a_step_without_a_bake_time)
@@ -70,15 +69,15 @@ START_TEST(sick_stable_instance_does_not_hide_a_fault)
 }
 END_TEST
 
-START_TEST(outage_blames_nothing_and_passes_only_a_better_candidate)
+START_TEST(outage_blames_nothing)
 {
     change_start("1,pause", COUNT, good);
     loads[1] = loads[2] = _i % 2 == 0 ? failing : slow;
     loads[2].errors *= 2;
-    expect_after(LONG, "running 1 2111", SM_TRAFFIC_OUTAGE);
-    loads[2] = good;
-    loads[1] = _i < 2 ? good : loads[1];
-    expect_after(STEP, "paused/pause 2 2111", SM_TRAFFIC_COMPARING);
+    serve(STEP);
+    EXPECT("running 1 1111"); /* it has stepped back to find the cause */
+    loads[2] = loads[1] = good;
+    expect_after(LONG, "paused/pause 2 2111", SM_TRAFFIC_COMPARING);
 }
 END_TEST
 
@@ -100,7 +99,8 @@ START_TEST(outage_that_fails_only_the_stable_checks_passes_nothing)
     change_start("1,pause", 2, failing);
     loads[1] = failing;
     update(1, REGISTRY_CRITICAL);
-    expect_after(LONG, "running 1 21", SM_TRAFFIC_OUTAGE);
+    serve(LONG);
+    EXPECT("paused/inconclusive 1 11");
 }
 END_TEST
 
@@ -109,7 +109,7 @@ START_TEST(first_step_waits_for_min_requests)
     fleet.definition.policy.min_requests = 5000;
     loads[1] = mute;
     change_start("1", 1, mute);
-    expect_after(LONG, "running 1 2", SM_TRAFFIC_MISSING);
+    expect_after(STEP, "running 1 2", SM_TRAFFIC_MISSING);
     loads[2] = good;
     expect_after(50, "running 1 2", SM_TRAFFIC_MIN_REQUESTS);
     expect_after(WARM_UP + 2, "succeeded 1 2", SM_TRAFFIC_NO_STABLE);
@@ -126,14 +126,13 @@ static void expect_wait_after(uint32_t intervals_count, const char *cause)
     ck_assert_str_eq(wait_cause_text(timeline.wait.cause), cause);
 }
 
-/* This feature level cannot record the pause. */
 START_TEST(wait_for_traffic_asks_for_a_person_at_its_deadline)
 {
     fleet.definition.policy.min_requests = 1000000;
     change_start("1,pause", COUNT, good);
     expect_wait_after(STEP, "bake");
-    expect_wait_after(LONG, "inconclusive");
-    EXPECT("running 1 2111");
+    serve(LONG);
+    EXPECT("paused/inconclusive 1 2111");
 }
 END_TEST
 
@@ -142,10 +141,11 @@ START_TEST(missing_counts_never_pass_even_under_a_new_leader)
     change_start("1,100%", COUNT, good);
     serve(4 * (uint32_t)_i);
     loads[2] = mute;
-    expect_after(LONG, "running 1 2111", SM_TRAFFIC_MISSING);
+    expect_after(STEP, "running 1 2111", SM_TRAFFIC_MISSING);
     loads[1] = mute;
     leader_change();
-    expect_after(LONG, "running 1 2111", SM_TRAFFIC_MISSING);
+    serve(LONG);
+    EXPECT("paused/inconclusive 1 1111");
 }
 END_TEST
 
@@ -171,24 +171,14 @@ START_TEST(single_instance_without_a_baseline_needs_only_its_bake_time)
 }
 END_TEST
 
-/* This feature level cannot step back, and cannot store a baseline. */
-START_TEST(outage_without_stable_instances_fails_the_change)
-{
-    change_start("1", 1, good);
-    serve(WARM_UP + 3);
-    loads[2] = failing;
-    expect_after(STEP, "failed/traffic 1 1", SM_TRAFFIC_ERRORS);
-    const struct sm_traffic traffic = rollout_now().traffic;
-    ck_assert_uint_eq(sm_traffic_level(&traffic), SM_GUARANTEES_LEVEL);
-}
-END_TEST
-
 START_TEST(suspect_canary_does_not_pass_by_losing_its_traffic)
 {
     change_start("1,100%", COUNT, failing);
     serve(WARM_UP + 5);
     loads[2] = idle;
-    expect_after(LONG, "running 1 2111", SM_TRAFFIC_MISSING);
+    expect_after(STEP, "running 1 2111", SM_TRAFFIC_UNVISITED);
+    serve(LONG);
+    EXPECT("paused/inconclusive 1 1111");
 }
 END_TEST
 
@@ -199,9 +189,10 @@ START_TEST(canary_whose_requests_hang_waits_even_under_a_new_leader)
     change_start("1,pause", COUNT, good);
     serve(STEP / 2 * (uint32_t)_i);
     loads[2] = idle;
-    expect_after(LONG, "running 1 2111", SM_TRAFFIC_MISSING);
+    expect_after(STEP, "running 1 2111", SM_TRAFFIC_UNVISITED);
     leader_change();
-    expect_after(LONG, "running 1 2111", SM_TRAFFIC_MISSING);
+    serve(STEP);
+    EXPECT("running 1 2111");
     loads[2] = good;
     expect_after(STEP, "paused/pause 2 2111", SM_TRAFFIC_COMPARING);
 }
@@ -355,7 +346,6 @@ START_TEST(step_may_have_its_own_bake_time)
     fleet_start("1,2,3", COUNT);
     steps->has_bake[0] = steps->has_bake[1] = true;
     steps->bakes_ms[1] = LONG * INTERVAL_MS;
-    ck_assert_uint_eq(sm_app_policy_level(&fleet.definition.policy), SM_GUARANTEES_LEVEL);
     ck_assert(apply(set_command(&fleet.definition)) == SM_DONE);
     push(V2);
     expect_after(3, "running 2 2211", SM_TRAFFIC_NONE);
@@ -406,7 +396,7 @@ TEST_SUITE(rollout_traffic)
                         2);
     tcase_add_loop_test(tcase, canary_is_not_blamed_for_its_host, 0, 2);
     tcase_add_loop_test(tcase, sick_stable_instance_does_not_hide_a_fault, 0, 2);
-    tcase_add_loop_test(tcase, outage_blames_nothing_and_passes_only_a_better_candidate, 0, 4);
+    tcase_add_loop_test(tcase, outage_blames_nothing, 0, 2);
     tcase_add_test(tcase, short_outage_delays_a_step_by_ten_intervals);
     tcase_add_loop_test(tcase, outage_that_fails_only_the_stable_checks_passes_nothing, 0, 2);
     tcase_add_test(tcase, first_step_waits_for_min_requests);
@@ -414,7 +404,6 @@ TEST_SUITE(rollout_traffic)
     tcase_add_loop_test(tcase, missing_counts_never_pass_even_under_a_new_leader, 0, 4);
     tcase_add_loop_test(tcase, health_decides_without_a_comparison, 0, 4);
     tcase_add_test(tcase, single_instance_without_a_baseline_needs_only_its_bake_time);
-    tcase_add_test(tcase, outage_without_stable_instances_fails_the_change);
     tcase_add_test(tcase, suspect_canary_does_not_pass_by_losing_its_traffic);
     tcase_add_loop_test(tcase, canary_whose_requests_hang_waits_even_under_a_new_leader, 0, 3);
     tcase_add_test(tcase, absurd_counts_are_clamped);

@@ -3,7 +3,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "base/feature_levels.h"
 #include "statemachine/apps/key_search.h"
 #include "unit/apps/apps_fixture.h"
 
@@ -116,15 +115,6 @@ static const char *const merges[][5] = {
 START_TEST(layers_are_merged_or_refused)
 {
     merge_check(&merges[_i][1], merges[_i][0]);
-}
-END_TEST
-
-/* Otherwise the document would change whenever a member of version 0.4.0 takes over as the leader. */
-START_TEST(last_import_replaces_the_others_below_level_11)
-{
-    fixture.feature_level = SM_GUARANTEES_LEVEL;
-    merge_check((const char *[]){"1.yml=" IMPORT "/a", "2.yml=" IMPORT "[/b]", NULL},
-                "import':['/b']}");
 }
 END_TEST
 
@@ -249,7 +239,6 @@ TEST_SUITE(spring)
     tcase_add_checked_fixture(tcase, spring_open, fixture_close);
     tcase_add_test(tcase, recorded_stacks_merge_as_in_spring_boot);
     tcase_add_loop_test(tcase, layers_are_merged_or_refused, 0, COUNT(merges));
-    tcase_add_test(tcase, last_import_replaces_the_others_below_level_11);
     tcase_add_loop_test(tcase, schema_sees_what_spring_would_bind, 0, COUNT(validations));
     tcase_add_test(tcase, spellings_that_double_at_each_level_reach_the_size_limit);
     tcase_add_test(tcase, long_condition_reaches_the_work_limit);

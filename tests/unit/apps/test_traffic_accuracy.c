@@ -267,8 +267,7 @@ static void step_run(const struct scenario *scenario, struct results *results)
     struct traffic_step step = {.app = &app,
                                 .rollout = &rollout,
                                 .baking_since_ms = 1000 * rk_max_u64(SWITCH_TIME, first_time),
-                                .has_live_stable = scenario->setting < LAST_STEP,
-                                .needs_evidence = true};
+                                .has_live_stable = scenario->setting < LAST_STEP};
     struct traffic_meter *meter = traffic_meter_new();
     struct fleet fleet = {.count = 0};
     bool has_outage = false;

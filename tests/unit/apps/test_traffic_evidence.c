@@ -1,5 +1,4 @@
 /* What a step accepts as evidence of success. */
-#include "base/feature_levels.h"
 #include "unit/apps/traffic_fixture.h"
 
 static const struct load refusing = {.requests = 100, .declined = 100, .latency_ms = 10};
@@ -11,7 +10,6 @@ enum { OVERDUE = LONG + STEP }; /* after so many intervals, a step without evide
 static void evidence_open(void)
 {
     traffic_open();
-    evidence_enable();
     for (uint32_t i = 0; i < COUNT; i++) {
         hosts[i].has_declined = true;
     }
@@ -113,7 +111,6 @@ START_TEST(refusals_fail_a_change_until_the_margin_allows_them)
     expect_after(STEP, "failed/traffic 1 1111", SM_TRAFFIC_DECLINED);
     ck_assert_uint_eq(rollout_now().traffic.candidate.declined_ppm, SM_TRAFFIC_MILLION);
     fleet.definition.policy.decline_margin_percent = 100;
-    ck_assert_uint_eq(sm_app_policy_level(&fleet.definition.policy), SM_EVIDENCE_LEVEL);
     steps_set("1,100%");
     loads[3] = loads[4] = refusing;
     push(V3);
@@ -259,7 +256,7 @@ END_TEST
 
 /* -- formats -- */
 
-START_TEST(verdict_needs_the_level_only_if_it_has_new_fields)
+START_TEST(verdict_is_read_back_from_a_plan)
 {
     static const struct sm_traffic verdicts[] = {
         {.state = SM_TRAFFIC_LATENCY, .candidate = {9, 8, 7, false, 0}},
@@ -276,7 +273,6 @@ START_TEST(verdict_needs_the_level_only_if_it_has_new_fields)
     rk_buf_init(&buf, RK_COMMAND_SIZE_MAX);
     sm_plan_append(&plan, &buf);
     struct rk_bytes rest = rk_buf_bytes(&buf);
-    ck_assert_uint_eq(sm_plans_level(rest), _i == 0 ? SM_GUARANTEES_LEVEL : SM_EVIDENCE_LEVEL);
     ck_assert(sm_plan_next(&rest, &plan) && rest.size == 0);
     ck_assert(!sm_traffic_differs(&plan.traffic, verdict));
     ck_assert_int_eq(plan.traffic.is_against_usual, verdict->is_against_usual);
@@ -324,6 +320,6 @@ TEST_SUITE(traffic_evidence)
     tcase_add_loop_test(tcase, new_leader_does_not_blame_a_canary_for_its_host, 0, 4);
     tcase_add_loop_test(tcase, past_counts_do_not_excuse_a_bad_candidate, 0, 3);
     tcase_add_loop_test(tcase, first_step_waits_until_the_metrics_can_be_read, 0, 2);
-    tcase_add_loop_test(tcase, verdict_needs_the_level_only_if_it_has_new_fields, 0, 6);
+    tcase_add_loop_test(tcase, verdict_is_read_back_from_a_plan, 0, 6);
     tcase_add_loop_test(tcase, slow_host_is_judged_against_its_own_short_past, 0, 12);
 }

@@ -6,7 +6,6 @@ static const struct load unreadable = {.is_unreadable = true};
 static void hangs_open(void)
 {
     traffic_open();
-    evidence_enable();
 }
 
 /* All its workers are blocked, or a tenth of its requests never end. It has peers or none. */

@@ -8,7 +8,6 @@
 #include "backup/backup_file.h"
 #include "base/feature_levels.h"
 #include "omap/omap.h"
-#include "statemachine/feature.h"
 #include "support/backup_bytes.h"
 #include "support/bytes.h"
 #include "support/quick.h"

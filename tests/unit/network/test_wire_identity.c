@@ -40,7 +40,6 @@ static struct wire_identity plain(void)
         .asked_incarnation = UINT64_C(1) << 63,
         .asked_id = 13,
         .asked_is_there = true,
-        .is_new_cluster = true,
         .leader_address = "10.0.0.2:8300",
     };
 }
@@ -71,7 +70,6 @@ START_TEST(an_identity_is_read_back_as_it_was_written)
     ck_assert_uint_eq(decoded.asked_incarnation, identity.asked_incarnation);
     ck_assert_uint_eq(decoded.asked_id, 13);
     ck_assert(decoded.asked_is_there);
-    ck_assert(decoded.is_new_cluster);
     ck_assert_str_eq(decoded.leader_address, identity.leader_address);
 }
 END_TEST

@@ -10,7 +10,7 @@
 #include "storage/log_store_sqlite.h"
 #include "unit/node/node_fixture.h"
 
-enum { FILLING = 300, BATCH = 16, PACKING_LEVEL = 7 };
+enum { FILLING = 300, BATCH = 16 };
 
 char dir[TEST_DIR_SIZE];
 char message[512];
@@ -107,7 +107,7 @@ void fill_log(void)
 {
     while (start.store->bounds.last.index < LAST) {
         const raft_index first = start.store->bounds.last.index + 1;
-        const raft_index last = rk_min_u64(first + BATCH - 1, LAST);
+        const raft_index last = is_packed ? rk_min_u64(first + BATCH - 1, LAST) : first;
         struct raft_entry entries[BATCH];
         struct rk_buf frames[BATCH];
         const struct raft_write write = {.has_hard_state = first == 1,
@@ -119,8 +119,8 @@ void fill_log(void)
 
         for (raft_index index = first; index <= last; index++) {
             entries[index - first] = make_entry(index, &frames[index - first]);
-            written[index].row_key = is_packed ? last : index;
-            written[index].offset = is_packed ? offset : 0;
+            written[index].row_key = last;
+            written[index].offset = offset;
             offset += written[index].size;
         }
         ck_assert_int_eq(log_store_write(start.store, writes, 1), RK_OK);
@@ -193,7 +193,6 @@ void make_directory(raft_index base)
     bool is_more = true;
 
     open_stores();
-    start.store->feature_level = is_packed ? PACKING_LEVEL : PACKING_LEVEL - 1;
     fill_log();
     take(OLDER);
     take(NEWEST);

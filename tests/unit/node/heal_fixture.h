@@ -16,7 +16,7 @@ extern struct node_start_options start; /* has the stores while they are open */
 extern struct membership membership; /* in the first entry */
 extern struct membership changed;    /* in the entry `changes_at` */
 extern raft_index changes_at;        /* 0: never */
-extern bool is_packed;               /* use database format 3 */
+extern bool is_packed;               /* a row has several entries */
 
 void execute(const char *sql);
 enum rk_status try_open_stores(void);

@@ -1,5 +1,7 @@
 #include "unit/node/node_fixture.h"
 #include "base/feature_levels.h"
+#include "statemachine/levels.h"
+#include "statemachine/sm_internal.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,7 +13,6 @@
 #include "base/clock.h"
 #include "base/heap.h"
 #include "snapshots/work.h"
-#include "statemachine/feature.h"
 
 enum { START_MS = 1000, POST_BODY_MAX = 16 << 20 };
 
@@ -215,7 +216,7 @@ void fixture_open(void)
     const char *reason = NULL;
     const struct raft_restored nothing = {.base = {0}};
 
-    fixture = (struct fixture){.posts_count = 0};
+    fixture = (struct fixture){.others_level = RK_FEATURE_LEVEL_MAX};
     set_options(&fixture.options);
     fixture.now_ms = START_MS;
     fixture.board = root_board_new(1);
@@ -225,6 +226,8 @@ void fixture_open(void)
         node_new(&(struct node_start_options){.options = &fixture.options, .board = fixture.board});
     fixture.node = node;
     node->context.now_ms = START_MS;
+    fixture_set_level(RK_FEATURE_LEVEL_MAX);
+    node->context.sm->kv_index = 1; /* otherwise it would be a new cluster */
     node->context.incarnation = fixture_incarnation("n1");
     rk_prng_seed(&node->prng, 1);
     tail_init(&node->log.tail, (struct raft_entry_id){0}, 0);
@@ -232,6 +235,17 @@ void fixture_open(void)
     node->bootstrap.copy_check_due_ms = UINT64_MAX; /* only its own tests want these requests */
     node->reads.probed_ms = UINT64_MAX / 2;         /* likewise */
     consensus_start(&node->consensus, &nothing);
+}
+
+void fixture_set_level(uint32_t level)
+{
+    fixture.node->context.sm->feature_level = level;
+}
+
+void fixture_set_new_cluster(void)
+{
+    fixture_set_level(SM_FIRST_LEVEL);
+    fixture.node->context.sm->kv_index = 0;
 }
 
 void fixture_turn(void)
@@ -457,7 +471,7 @@ static void grant(bool is_pre_vote)
 void fixture_lead(void)
 {
     fixture_form();
-    fixture.node->context.is_new_cluster = false; /* so feature levels rise one by one */
+    fixture_peer("n3")->feature_level = fixture.others_level;
     fixture_wait(2 * fixture.options.election_timeout_ms);
     fixture_wait(fixture.options.election_timeout_ms / 4);
     grant(true);

@@ -64,6 +64,10 @@ extern struct fixture fixture;
 void fixture_open(void);  /* starts with an empty directory, so the node begins handshakes */
 void fixture_close(void); /* completes all waiting requests first */
 
+/* The state begins at the highest feature level, without key history. These change that without an entry. */
+void fixture_set_level(uint32_t level);
+void fixture_set_new_cluster(void);
+
 /* Makes all submitted disk writes durable. */
 void fixture_persist(void);
 

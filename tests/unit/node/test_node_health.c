@@ -1,12 +1,10 @@
 /* Who is well: written down by the leader, from the membership and from whom it hears, and only when
  * it changes. */
-#include "base/feature_levels.h"
 #include "unit/node/node_fixture.h"
 
 #include <string.h>
 
 #include "base/frame.h"
-#include "statemachine/feature.h"
 #include "support/run.h"
 #include "support/sm_commands.h"
 
@@ -82,14 +80,11 @@ static enum sm_check_status status_of(const char *name)
     return status;
 }
 
-/* All that a leader writes down at first, once it may: everybody is there and can read it. */
+/* All that a leader writes down at first. */
 static void lead(void)
 {
-    fixture.others_level = RK_FEATURE_LEVEL_MAX;
     fixture_lead();
     hear("n3");
-    turn(); /* raises the cluster's level */
-    commit();
     turn();
     commit();
 }
@@ -100,16 +95,6 @@ START_TEST(leader_writes_down_itself_and_whom_it_hears)
     ck_assert_int_eq(status_of("n1"), SM_CHECK_PASSING);
     ck_assert_int_eq(status_of("n2"), SM_CHECK_PASSING);
     ck_assert_int_eq(status_of("n3"), SM_CHECK_PASSING);
-}
-END_TEST
-
-/* Pitfall 141: n3 has not said that it can read this. */
-START_TEST(nothing_is_written_before_all_can_read_it)
-{
-    fixture_lead();
-    const raft_index before = last_index();
-    pass(HEALTH_MS);
-    ck_assert_uint_eq(last_index(), before);
 }
 END_TEST
 
@@ -262,7 +247,6 @@ TEST_SUITE(node_health)
 {
     tcase_add_checked_fixture(tcase, fixture_open, fixture_close);
     tcase_add_test(tcase, leader_writes_down_itself_and_whom_it_hears);
-    tcase_add_test(tcase, nothing_is_written_before_all_can_read_it);
     tcase_add_test(tcase, what_does_not_change_is_not_written);
     tcase_add_test(tcase, silent_member_is_critical_after_the_timeout_and_not_before);
     tcase_add_test(tcase, one_batch_is_under_way_at_a_time);

@@ -32,7 +32,6 @@ START_TEST(node_forms_at_once_when_all_are_new)
 {
     fixture_form();
     ck_assert_uint_eq(fixture.node->bootstrap.round.number, 2);
-    ck_assert(fixture.node->context.is_new_cluster);
 }
 END_TEST
 
@@ -144,30 +143,6 @@ START_TEST(name_that_the_cluster_waits_for_claims_its_place)
     fixture_answer_as("n2", &identity);
     ck_assert_int_eq(fixture.node->context.standing, STANDING_CLAIMING);
     ck_assert_uint_eq(transport_envelope(&fixture.node->transport, 1).cluster_high, 0xc1);
-}
-END_TEST
-
-/* The node may become the leader before the cluster has enabled key history. */
-START_TEST(joining_node_learns_whether_the_cluster_is_new)
-{
-    struct wire_identity identity = member_identity("n2", 0);
-    struct http_exchange exchange;
-    const char *reason = NULL;
-    struct rk_buf body;
-
-    identity.is_new_cluster = _i == 1;
-    handshake_turn(&fixture.node->bootstrap);
-    fixture_answer_as("n2", &identity);
-    history_upkeep_turn(&fixture.node->history_upkeep);
-
-    identity = fixture_new_identity("n3");
-    rk_buf_init(&body, 8192);
-    wire_encode_identity(&identity, &body);
-    fixture_request(&exchange, "/raft/identity", &body);
-    ck_assert_int_eq(wire_decode_identity(rk_buf_bytes(&exchange.body), &identity, &reason), RK_OK);
-    ck_assert_int_eq(identity.is_new_cluster, _i == 1);
-    rk_buf_done(&body);
-    fixture_exchange_done(&exchange);
 }
 END_TEST
 
@@ -669,7 +644,6 @@ TEST_SUITE(node_identity)
     tcase_add_test(tcase, name_that_the_cluster_knows_with_another_disk_is_refused);
     tcase_add_test(tcase, name_that_the_cluster_does_not_know_is_refused);
     tcase_add_test(tcase, name_that_the_cluster_waits_for_claims_its_place);
-    tcase_add_loop_test(tcase, joining_node_learns_whether_the_cluster_is_new, 0, 2);
     tcase_add_test(tcase, joining_node_with_a_term_and_no_log_forms_no_cluster);
     tcase_add_test(tcase, joining_node_does_not_care_who_is_left_of_initial_cluster);
     tcase_add_loop_test(tcase, removal_that_may_be_taken_back_keeps_no_node_from_starting, 0, 2);

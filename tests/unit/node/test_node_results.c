@@ -25,6 +25,7 @@ static void setup(void)
     fixture_open();
     fixture_lead();
     node = fixture.node;
+    node->health.due_ms = UINT64_MAX; /* its entries would shift the indexes */
     requests_count = peer_requests_count = 0;
 }
 

@@ -218,7 +218,6 @@ START_TEST(ignored_keyword_is_one_warning_or_an_error_if_strict)
     must_compile(rk_bytes_of(warnings[_i][0]));
     options.context = NULL;
     ck_assert_ptr_null(expected);
-    ck_assert(schema_is_extended(schema));
     ck_assert_int_eq(validate_yaml(rk_bytes_of("text")), RK_OK);
 }
 END_TEST
@@ -340,7 +339,6 @@ START_TEST(schema_separates_two_values)
 
     options.is_strict = true;
     must_compile(rk_bytes_of(pair[0]));
-    ck_assert_int_eq(schema_is_extended(schema), is_extended);
     ck_assert_msg(validate_yaml(rk_bytes_of(pair[1])) == RK_OK, "%s", violation.message);
     ck_assert_int_eq(validate_yaml(rk_bytes_of(pair[2])), RK_INVALID);
     ck_assert_str_ne(violation.rule, "syntax");
@@ -380,7 +378,6 @@ START_TEST(repeated_dialect_does_not_compile_an_alias_again)
     }
     struct schema_budget budget = {SCHEMA_COMPILE_STEPS};
     ck_assert_int_eq(schema_compile(rk_buf_bytes(&buf), NULL, &budget, &schema, &violation), RK_OK);
-    ck_assert(!schema_is_extended(schema));
     ck_assert_int_eq(validate_yaml(rk_bytes_of("p7: x")), RK_OK);
     ck_assert_int_eq(validate_yaml(rk_bytes_of("p7: y")), RK_INVALID);
 }

@@ -3,7 +3,6 @@
 
 #include "registry/check.h"
 #include "statemachine/command.h"
-#include "statemachine/feature.h"
 #include "support/run.h"
 
 START_TEST(commands_have_a_fixed_encoding_of_level_9)
@@ -20,7 +19,6 @@ START_TEST(commands_have_a_fixed_encoding_of_level_9)
     }
     ck_assert_int_eq(command.type, _i == 0 ? SM_COMMAND_SECRET_ADD : SM_COMMAND_SECRET_REMOVE);
     ck_assert_ptr_eq(command.secret_prefix.data, bytes + 8);
-    ck_assert_uint_eq(feature_level_of_command((struct rk_bytes){bytes, sizeof(bytes)}), 9);
 }
 END_TEST
 

@@ -3,7 +3,6 @@
 
 #include "base/heap.h"
 #include "base/le.h"
-#include "statemachine/feature.h"
 #include "statemachine/sm_internal.h"
 #include "support/run.h"
 #include "unit/statemachine/sm_fixture.h"
@@ -39,17 +38,16 @@ static bool decodes(const void *data, size_t size)
 static const struct {
     enum sm_command_type type;
     struct rk_bytes body; /* after the four bytes of the head */
-    uint32_t feature_level;
     const char *shown;
 } commands[] = {
-    {SM_COMMAND_EXPIRE, BYTES("\0\0\0\0" U64("\7")), 1, "\"term\":7,\"count\":0"},
-    {SM_COMMAND_EXPIRE, BYTES("\1\0\0\0" U64("\7") "0123456789abcdef" U64("\5")), 1, "\"count\":1"},
-    {SM_COMMAND_EXPIRE_KEYS, BYTES("\0\0\0\0" U64("\7")), 2, "\"term\":7,\"count\":0"},
+    {SM_COMMAND_EXPIRE, BYTES("\0\0\0\0" U64("\7")), "\"term\":7,\"count\":0"},
+    {SM_COMMAND_EXPIRE, BYTES("\1\0\0\0" U64("\7") "0123456789abcdef" U64("\5")), "\"count\":1"},
+    {SM_COMMAND_EXPIRE_KEYS, BYTES("\0\0\0\0" U64("\7")), "\"term\":7,\"count\":0"},
     {SM_COMMAND_EXPIRE_KEYS, BYTES("\2\0\0\0" U64("\7") "\1\0\0\0" U64("\5") "a" "\2\0\0\0" U64("\6") "bc"),
-     2, "\"count\":2"},
-    {SM_COMMAND_KV_PUT_TTL, BYTES(PUT("\1") U64("\1") "kv"), 2, "\"ttl_ms\":1}"},
-    {SM_COMMAND_TTL_CLOCK, BYTES(U64("\11")), 5, "\"elapsed_ms\":9"},
-    {SM_COMMAND_REMOVAL_CLOCK, BYTES(U64("\4") U64("\3") U64("\2") U64("\1")), 9,
+     "\"count\":2"},
+    {SM_COMMAND_KV_PUT_TTL, BYTES(PUT("\1") U64("\1") "kv"), "\"ttl_ms\":1}"},
+    {SM_COMMAND_TTL_CLOCK, BYTES(U64("\11")), "\"elapsed_ms\":9"},
+    {SM_COMMAND_REMOVAL_CLOCK, BYTES(U64("\4") U64("\3") U64("\2") U64("\1")),
      "\"elapsed_ms\":4,\"instances_ms\":3,\"hosts_ms\":2,\"outage_ms\":1"},
 };
 /* clang-format on */
@@ -67,7 +65,6 @@ START_TEST(command_has_exactly_these_bytes)
         ck_assert(decodes(data, size) == (size == bytes.size));
     }
     ck_assert_int_eq(sm_command_decode(bytes, &command), RK_OK);
-    ck_assert_uint_eq(feature_level_of_command(bytes), commands[_i].feature_level);
     rk_buf_init(&buf, 1024);
     sm_command_encode(&command, &buf);
     ck_assert_int_eq(omap_bytes_compare(rk_buf_bytes(&buf), bytes), 0);

@@ -60,7 +60,7 @@ static void setup(void)
     state_open_timed();
     (void)sm_do(sm, ++last_index,
                 &(struct sm_command){.type = SM_COMMAND_FEATURE_LEVEL,
-                                     .feature_level.level = SM_ONCE_CLIENT_LEVEL});
+                                     .feature_level.level = RK_FEATURE_LEVEL_MAX});
 }
 
 /* The exact number is part of feature level 12. */

@@ -6,7 +6,6 @@
 
 #include "base/heap.h"
 #include "registry/report.h"
-#include "statemachine/feature.h"
 #include "statemachine/image/image.h"
 #include "statemachine/image/restore.h"
 #include "statemachine/watch/watch.h"
@@ -110,19 +109,6 @@ START_TEST(command_that_is_cut_is_corrupt)
     }
     rk_buf_append_byte(&buf, 0);
     ck_assert_int_eq(sm_command_decode(rk_buf_bytes(&buf), &command), RK_CORRUPT);
-}
-END_TEST
-
-START_TEST(commands_need_the_fourth_feature_level)
-{
-    const struct sm_command commands[] = {register_command(&parts, "n1", "a", "web"),
-                                          deregister_command("n1", "a")};
-
-    for (int i = 0; i < 2; i++) {
-        rk_buf_reset(&buf);
-        sm_command_encode(&commands[i], &buf);
-        ck_assert_uint_eq(feature_level_of_command(rk_buf_bytes(&buf)), 4);
-    }
 }
 END_TEST
 
@@ -641,7 +627,6 @@ TEST_SUITE(sm_registry)
     tcase_add_test(tcase, commands_are_encoded_as_in_version_1);
     tcase_add_test(tcase, commands_come_back_whole);
     tcase_add_loop_test(tcase, command_that_is_cut_is_corrupt, 0, 2);
-    tcase_add_test(tcase, commands_need_the_fourth_feature_level);
     tcase_add_test(tcase, transaction_with_a_service_is_encoded_as_in_version_1);
     tcase_add_test(tcase, word_of_a_check_is_encoded_as_in_version_1);
     tcase_add_test(tcase, only_a_check_with_a_ttl_is_told_how_it_is);

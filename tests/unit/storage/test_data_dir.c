@@ -461,15 +461,11 @@ START_TEST(moved_directory_is_missed)
 }
 END_TEST
 
-/* The node thread removes the marker of a new cluster, and a slow sync there would cause an election. */
-START_TEST(marker_is_created_durably_and_removed_without_a_sync)
+START_TEST(marker_is_created_durably)
 {
-    ck_assert(files_set_marker(path, true));
+    ck_assert(files_set_marker(path));
     ck_assert(was_synced(parent));
-    synced_count = 0;
-    ck_assert(files_set_marker(path, false));
-    ck_assert(!files_exists(path));
-    ck_assert_uint_eq(synced_count, 0);
+    ck_assert(files_exists(path));
 }
 END_TEST
 
@@ -508,6 +504,6 @@ TEST_SUITE(data_dir)
     tcase_add_loop_test(tcase, removed_file_is_missed_and_named, 0, NODE_FILES_COUNT);
     tcase_add_test(tcase, replaced_file_is_missed_for_good);
     tcase_add_test(tcase, moved_directory_is_missed);
-    tcase_add_test(tcase, marker_is_created_durably_and_removed_without_a_sync);
+    tcase_add_test(tcase, marker_is_created_durably);
     tcase_add_test(tcase, close_takes_null);
 }

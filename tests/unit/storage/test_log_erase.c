@@ -10,7 +10,7 @@
 #include "unit/storage/storage_vfs.h"
 #include "unit/storage/store_fixture.h"
 
-enum { PACKING_LEVEL = 7, BATCH = 5, ALL = 99, TRACE_SIZE = 24, LARGE_SIZE = 400000 };
+enum { BATCH = 5, ALL = 99, TRACE_SIZE = 24, LARGE_SIZE = 400000 };
 
 static uint8_t trace[TRACE_SIZE];
 static struct rk_buf frames[BATCH];
@@ -98,7 +98,6 @@ static void open_with_secrets(int seed)
 {
     rk_prng_seed(&prng, (uint64_t)seed);
     must_open();
-    store->feature_level = PACKING_LEVEL;
     ck_assert_int_eq(vote(1, 1), RK_OK);
     for (uint32_t i = 0; i < 30; i++) {
         append_row(100U << (i % 7), i % BATCH);

@@ -8,16 +8,10 @@
 #include "support/run.h"
 #include "unit/storage/store_fixture.h"
 
-enum { PACKING_LEVEL = 7, BATCH_MAX = 150 };
+enum { BATCH_MAX = 150 };
 enum { BODY_SIZE = 52 }; /* makes a frame of 100 bytes */
 
 static const struct rk_bytes config = {.data = (const uint8_t *)"conf", .size = 4};
-
-static void open_packed(void)
-{
-    must_open();
-    store->feature_level = PACKING_LEVEL;
-}
 
 static enum rk_status write_to(struct log_store *target, const struct raft_write *write)
 {
@@ -52,6 +46,17 @@ static void expect_query(const char *sql, const char *expected)
     ck_assert_int_eq(sqlite3_close(db), SQLITE_OK);
 }
 
+/* Closes the store. */
+static void format_set_unpacked(void)
+{
+    sqlite3 *db = NULL;
+
+    close_store();
+    ck_assert_int_eq(sqlite3_open_v2(db_path, &db, SQLITE_OPEN_READWRITE, "unix"), SQLITE_OK);
+    ck_assert_int_eq(sqlite3_exec(db, "PRAGMA user_version = 2", NULL, NULL, NULL), SQLITE_OK);
+    ck_assert_int_eq(sqlite3_close(db), SQLITE_OK);
+}
+
 static void expect_keys(const char *expected)
 {
     expect_query("SELECT group_concat(idx, ' ') FROM log", expected);
@@ -69,28 +74,28 @@ static void compact_to(struct log_store *target, raft_index index)
 
 /* -- the format -- */
 
-START_TEST(format_changes_only_at_feature_level_7)
+START_TEST(first_write_converts_format_2)
 {
     must_open();
-    store->feature_level = PACKING_LEVEL - 1;
-    ck_assert_int_eq(append_batch(1, 3, 1, BODY_SIZE), RK_OK);
-    expect_query("PRAGMA user_version", "2");
-    expect_keys("1 2 3");
+    for (raft_index index = 1; index <= 3; index++) {
+        ck_assert_int_eq(append_batch(index, index, 1, BODY_SIZE), RK_OK);
+    }
+    format_set_unpacked(); /* its rows have one entry each */
 
-    open_packed();
-    ck_assert_int_eq(append_batch(4, 6, 1, BODY_SIZE), RK_OK);
-    expect_query("PRAGMA user_version", "3");
-
-    must_open(); /* a node writes before it has applied its log */
-    ck_assert_int_eq(append_batch(7, 9, 1, BODY_SIZE), RK_OK);
+    must_open();
     must_scan();
-    expect_keys("1 2 3 6 9");
+    expect_query("PRAGMA user_version", "2");
+    must_open();
+    ck_assert_int_eq(append_batch(4, 6, 1, BODY_SIZE), RK_OK);
+    must_scan();
+    expect_query("PRAGMA user_version", "3");
+    expect_keys("1 2 3 6");
 }
 END_TEST
 
 START_TEST(rows_are_bounded_in_entries_and_bytes)
 {
-    open_packed();
+    must_open();
     ck_assert_int_eq(append_batch(1, 130, 1, BODY_SIZE), RK_OK);
     ck_assert_int_eq(append_batch(131, 135, 1, LOG_ROW_SIZE_MAX / 3), RK_OK);
     ck_assert_int_eq(append_batch(136, 137, 1, LOG_ROW_SIZE_MAX), RK_OK);
@@ -101,7 +106,7 @@ END_TEST
 
 START_TEST(truncation_and_compaction_can_end_inside_a_row)
 {
-    open_packed();
+    must_open();
     ck_assert_int_eq(append_batch(1, 5, 1, BODY_SIZE), RK_OK);
     ck_assert_int_eq(append_batch(6, 15, 1, BODY_SIZE), RK_OK);
     compact_to(store, 8);
@@ -175,7 +180,6 @@ START_TEST(random_operations_agree_with_the_memory_store)
     must_open();
     for (raft_term step = 1; step <= 80 && bounds->last.index + 2 * BATCH_MAX < MADE_INDEX_MAX;
          step++) {
-        store->feature_level = step > 5 ? PACKING_LEVEL : 1;
         write_randomly(&prng, model, 2 * step);
         if (bounds->last.index > bounds->base.index && rk_prng_below(&prng, 8) == 0) {
             const raft_index index = draw_index(&prng, bounds->base.index + 1, bounds->last.index);
@@ -233,7 +237,7 @@ START_TEST(corrupt_entry_is_named_and_can_be_replaced)
 {
     raft_index bad_index = 0;
 
-    open_packed();
+    must_open();
     for (raft_index first = 1; first < 15; first += 5) {
         ck_assert_int_eq(append_batch(first, first + 4, 1, BODY_SIZE), RK_OK);
     }
@@ -258,7 +262,7 @@ END_TEST
 TEST_SUITE(log_rows)
 {
     tcase_add_checked_fixture(tcase, store_begin, store_end);
-    tcase_add_test(tcase, format_changes_only_at_feature_level_7);
+    tcase_add_test(tcase, first_write_converts_format_2);
     tcase_add_test(tcase, rows_are_bounded_in_entries_and_bytes);
     tcase_add_test(tcase, truncation_and_compaction_can_end_inside_a_row);
     tcase_add_loop_test(tcase, random_operations_agree_with_the_memory_store, 0, 8);

@@ -58,6 +58,7 @@ START_TEST(damaged_row_at_an_end_is_named_by_the_scan)
     /* NOT NULL is for us; a bit on the disk does not ask. */
     execute("PRAGMA writable_schema = ON;"
             "UPDATE sqlite_schema SET sql = replace(sql, ' NOT NULL', '')");
+    execute("PRAGMA user_version = 2"); /* test_log_rows.c damages rows of several entries */
     ck_assert_uint_lt((size_t)_i, sizeof(damages) / sizeof(damages[0]));
     execute(damages[_i].sql);
 

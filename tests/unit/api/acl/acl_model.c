@@ -8,7 +8,9 @@
 #include <string.h>
 
 #include "api/secret_reads.h"
+#include "base/feature_levels.h"
 #include "base/frame.h"
+#include "support/sm_commands.h"
 
 enum { NEEDS_MAX = 16, ITEMS_MAX = 8 * KEYS, ITEM_SIZE = 64, TEXTS = 16, READ_SIZE = 16384 };
 
@@ -108,7 +110,9 @@ void model_open(uint64_t seed)
                                     .is_ready = true,
                                     .tls = {.peer = RK_PEER_TLS_REQUIRE}};
     model.sm = sm_new();
-    sm_skip(model.sm, &(struct sm_place){.term = 1, .index = ++model.index});
+    (void)sm_do(model.sm, ++model.index,
+                &(struct sm_command){.type = SM_COMMAND_FEATURE_LEVEL,
+                                     .feature_level.level = RK_FEATURE_LEVEL_MAX});
     rk_buf_init(&model.body, 64 << 20);
     rk_buf_init(&model.audited, 1 << 20);
 }

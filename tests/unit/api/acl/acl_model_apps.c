@@ -4,7 +4,6 @@
  * App N has the service N, with the instance "iN" on each node. A set of layers is a bit mask. */
 #include <string.h>
 
-#include "base/feature_levels.h"
 #include "statemachine/apps/apps.h"
 #include "unit/api/acl/acl_model.h"
 #include "unit/api/apps/app_leader.h"
@@ -143,9 +142,6 @@ void apps_open(void)
         manage(text("PUT /v1/agent/service/register?node=%s", node_names[i / APPS]),
                text("{\"ID\":\"i%u\",\"Name\":\"%s\"}", i % APPS, service_names[i % APPS]));
     }
-    if (model.seed % 4 != 0) {
-        app_leader_raise_level(model.sm, &(struct sm_place){.term = 1, .index = model.index++});
-    }
 }
 
 /* --- definitions and actions --- */
@@ -174,7 +170,7 @@ static void define(uint32_t token, uint32_t app)
     if (!is_dry_run || !is_visible(token, app)) {
         need(REF_APP, is_dry_run ? REF_READ : REF_WRITE, REF_NAME, app_names[app]);
     }
-    if (!is_same || (!is_dry_run && sm_feature_level(model.sm) < SM_GUARANTEES_LEVEL)) {
+    if (!is_same) {
         need_layers(layers);
     }
     if (request_ok(token, text("PUT /v1/apps/definition/%s?dry-run=%d", app_names[app], is_dry_run),
@@ -341,8 +337,7 @@ void op_app_hidden_write(uint32_t token)
     char line[TEXT_SIZE] = "";
 
     append(line, text("GET /v1/app/%s?explain&partial", app_names[pick(APPS)]));
-    if (sm_feature_level(model.sm) < SM_GUARANTEES_LEVEL || reads_all(token, 1U << layer) ||
-        !plain_request(token, line)) {
+    if (reads_all(token, 1U << layer) || !plain_request(token, line)) {
         return;
     }
     json_t *before = json_incref(json_object_get(model.json, "Settings"));
@@ -376,9 +371,6 @@ void op_app_heartbeat(uint32_t token)
     struct exchange exchange;
     char body[TEXT_SIZE] = "";
 
-    if (sm_feature_level(model.sm) < SM_GUARANTEES_LEVEL) {
-        return; /* the model has no leader that would raise the level */
-    }
     append(body, text("{\"Instance\":\"i%u\",\"Node\":\"%s\",\"Incarnation\":%u,\"Sequence\":1,"
                       "\"Status\":\"passing\"}",
                       app, node_names[pick(NODES)], model.step + 1));

@@ -4,7 +4,6 @@
 
 #include "acl/read_only.h"
 #include "base/frame.h"
-#include "statemachine/feature.h"
 #include "support/run.h"
 #include "support/sm_commands.h"
 #include "unit/api/acl/secured_api.h"
@@ -287,7 +286,7 @@ START_TEST(policy_is_created_read_renamed_and_deleted)
     expect_exactly("GET acl/policy/name/a-Z_9", "", 200, full);
     expect_exactly("GET acl/policy/name/old", "", 404, NO_POLICY);
     secured_expect(ROOT_SECRET, "GET acl/policies", "", 200,
-                   formatted("'ModifyIndex':2}," POLICY("", "4") "]", id.text));
+                   formatted("'ModifyIndex':2}," POLICY("", "4") ",{", id.text));
     ck_assert(secured.body[0] == '[');
     expect_exactly(formatted("DELETE acl/policy/%s", id.text), "", 200, "true");
     expect_exactly("GET acl/policy/name/a-Z_9", "", 404, NO_POLICY);
@@ -380,7 +379,7 @@ START_TEST(there_are_at_most_4096_policies)
     }
     secured_do(formatted("PUT acl/policy/%s", secured_uuid("ID").text), "{'Name':'renamed'}");
     expect_exactly("PUT acl/policy", "{'Name':'more'}", 429,
-                   "ACL limit reached: at most 110000 tokens (8192 below feature level 6), 4096 "
+                   "ACL limit reached: at most 110000 tokens, 4096 "
                    "policies, 4096 roles, 256 auth methods and 1024 binding rules");
     secured_expect(ROOT_SECRET, "GET acl/policies", "", 200, "'renamed'");
 }
@@ -393,7 +392,6 @@ START_TEST(read_only_policy_reads_everything_but_secrets)
     secured_do("PUT secret-prefix/vault/", "");
     secured_do(_i == 0 ? "PUT acl/token" : "PUT acl/role",
                "{'Name':'r','Policies':[{'Name':'builtin/global-read-only'}]}");
-    ck_assert_uint_eq(feature_level_of_command(rk_frame_body(rk_buf_bytes(&secured.frame))), 10);
     if (_i == 1) {
         secured_do("PUT acl/token", "{'Roles':[{'Name':'r'}]}");
     }
@@ -408,12 +406,10 @@ END_TEST
 
 START_TEST(read_only_policy_is_listed_and_cannot_change)
 {
-    const struct sm_command raise = {.type = SM_COMMAND_FEATURE_LEVEL, .feature_level.level = 10};
 
     secured_expect(ROOT_SECRET, "GET acl/policy/name/builtin/global-read-only", "", 200, "0102");
     secured_expect(ROOT_SECRET, "PUT " READ_ONLY_PATH, "{'Name':'x'}", 500, "not permitted");
     secured_expect(ROOT_SECRET, "DELETE " READ_ONLY_PATH, "", 500, "not permitted");
-    ck_assert(sm_do(harness.sm, ++harness.index, &raise).accepted);
     secured_expect(ROOT_SECRET, "GET acl/policies", "", 200, "'builtin/global-read-only'");
 }
 END_TEST

@@ -5,7 +5,7 @@
 #include "base/frame.h"
 #include "base/prng.h"
 #include "statemachine/apps/apps.h"
-#include "statemachine/feature.h"
+#include "statemachine/levels.h"
 #include "support/run.h"
 #include "unit/api/acl/secured_api.h"
 #include "unit/api/apps/app_leader.h"
@@ -24,26 +24,6 @@ static void merge(void)
 
     app_leader_merge(harness.sm, &last);
     harness.index = last.index;
-}
-
-static void level_raise_to(uint32_t level)
-{
-    const struct sm_command command = {.type = SM_COMMAND_FEATURE_LEVEL,
-                                       .feature_level.level = level};
-    const struct sm_place place = {.term = 3, .index = ++harness.index, .time_ms = harness.time_ms};
-    struct sm_result result;
-    struct rk_buf bytes;
-
-    rk_buf_init(&bytes, RK_COMMAND_SIZE_MAX);
-    sm_command_encode(&command, &bytes);
-    ck_assert(sm_apply(harness.sm, &place, rk_buf_bytes(&bytes), &result) == RK_OK);
-    sm_result_done(&result);
-    rk_buf_done(&bytes);
-}
-
-static void level_raise(void)
-{
-    level_raise_to(SM_GUARANTEES_LEVEL);
 }
 
 static void shop_define(void)
@@ -88,7 +68,6 @@ START_TEST(identity_reads_only_the_offered_document)
                                          "DELETE apps/definition/shop/prod",
                                          "PUT catalog/maintenance/shop-prod?enable=true"};
 
-    level_raise();
     const struct uuid program = token_with(IDENTITY("shop/prod"));
     secured_expect(program.text, "GET app/shop/prod", "", 404, "does not exist");
     shop_define();
@@ -109,7 +88,6 @@ END_TEST
 
 START_TEST(default_policy_implies_no_identity)
 {
-    level_raise();
     shop_define();
     secured_do("PUT secret-prefix/vault/", "");
     secured.guard.allows_by_default = true;
@@ -123,7 +101,6 @@ START_TEST(deny_rule_overrides_the_identity_of_a_role)
     static const char *const rules[] = {"", RULE("service", "shop-prod", "deny"),
                                         RULE("app", "shop/prod", "deny")};
 
-    level_raise();
     shop_define();
     secured_do("PUT acl/policy", formatted("{'Name':'p','Rules':'%s'}", rules[_i]));
     secured_do(
@@ -138,7 +115,7 @@ START_TEST(deny_rule_overrides_the_identity_of_a_role)
 }
 END_TEST
 
-START_TEST(identity_needs_a_valid_name_and_level_10)
+START_TEST(identity_needs_a_valid_name)
 {
     secured_expect(ROOT_SECRET, "PUT acl/token", "{'TemplatedPolicies':[" IDENTITY("shop/*") "]}",
                    400, "app identity");
@@ -153,17 +130,16 @@ START_TEST(identity_needs_a_valid_name_and_level_10)
         {"PUT acl/binding-rule", "{'AuthMethod':'m','BindType':'app','BindName':'a/b'}"}};
     for (size_t i = 0; i < sizeof(writes) / sizeof(writes[0]); i++) {
         secured_do(writes[i][0], writes[i][1]);
-        ck_assert_uint_eq(feature_level_of_command(rk_frame_body(rk_buf_bytes(&secured.frame))),
-                          10);
     }
 }
 END_TEST
 
 START_TEST(older_definition_gets_only_its_default_service)
 {
+    harness_set_level(SM_APPS_LEVEL);
     shop_define();
     secured_do("PUT apps/definition/blog", "{" LAYERS ",'Service':'web'}");
-    level_raise();
+    harness_set_level(RK_FEATURE_LEVEL_MAX);
     const struct uuid program = token_with(IDENTITY("shop/prod") "," IDENTITY("blog"));
     ck_assert(registers(program.text, "shop-prod"));
     ck_assert(!registers(program.text, "web") && secured_body_has("app set --service"));
@@ -179,7 +155,6 @@ START_TEST(identity_moves_only_its_own_instances_to_a_new_service)
     static const char request[] = "PUT agent/service/register?node=box";
     static const char *const apps[] = {"shop/prod", "blog", ""};
 
-    level_raise();
     shop_define();
     const struct uuid program = token_with(IDENTITY("shop/prod"));
     secured_do(request,
@@ -235,7 +210,6 @@ START_TEST(identity_gets_a_service_only_from_someone_who_could_write_it)
     struct rk_prng random;
 
     rk_prng_seed(&random, (uint64_t)_i);
-    level_raise();
     struct model_app apps[APPS_COUNT] = {{.program = token_with(IDENTITY("team/0"))},
                                          {.program = token_with(IDENTITY("team/1"))}};
     for (uint32_t i = 0; i < SERVICES_COUNT; i++) {
@@ -297,7 +271,6 @@ START_TEST(only_the_policy_can_change_without_reading_the_layers)
     const char *body = redefinitions[_i].body;
     const uint32_t status = redefinitions[_i].status;
 
-    level_raise();
     shop_define();
     const struct uuid writer =
         secured_token(RULE("app", "shop/prod", "write") RULE("key", "base.yaml", "read"));
@@ -322,11 +295,11 @@ END_TEST
 
 START_TEST(change_of_the_policy_needs_the_layers_below_level_10)
 {
+    harness_set_level(SM_APPS_LEVEL);
     shop_define();
     const struct uuid writer =
         secured_token(RULE("app", "shop/prod", "write") RULE("key", "base.yaml", "read"));
     secured_expect(writer.text, DEFINE, "{" LAYERS "," SCHEMA "," POLICY "}", 403, "key:read");
-    secured_expect(writer.text, DEFINE, "{" HIDDEN_LAYERS "," POLICY "}", 400, "is hidden");
 }
 END_TEST
 
@@ -335,7 +308,6 @@ START_TEST(overtaken_change_of_the_policy_names_no_hidden_layer)
     struct sm_result result;
     struct rk_buf late;
 
-    level_raise();
     shop_define();
     const struct uuid writer =
         secured_token(RULE("app", "shop/prod", "write") RULE("key", "base.yaml", "read"));
@@ -392,7 +364,6 @@ START_TEST(identity_cannot_move_an_instance_of_a_denied_service)
 {
     static const char request[] = "PUT agent/service/register?node=box";
 
-    level_raise();
     shop_define();
     secured_do("PUT acl/policy", "{'Name':'p','Rules':'" RULE("service", "old", "deny") "'}");
     secured_do("PUT acl/token",
@@ -413,7 +384,6 @@ START_TEST(freeze_is_listed_only_for_those_who_may_see_an_app_that_it_covers)
         RULE("key", "base.yaml", "read") RULE("key_prefix", "vault/", "read"),
         RULE("app", "blog", "write"), RULE("key_prefix", "blog/", "read")};
 
-    level_raise_to(SM_EVIDENCE_LEVEL);
     shop_define();
     const struct uuid reader = secured_token(rules[_i]);
     harness.headers = &reason;
@@ -431,7 +401,6 @@ START_TEST(hotfix_confirms_no_guess_about_an_unreadable_key)
         {"PUT apps/hotfix/shop/prod?key=base.yaml", "{'pool':1}", "{'pool':2}"}};
     const char *request = requests[_i][0];
 
-    level_raise_to(SM_EVIDENCE_LEVEL);
     shop_define();
     const struct uuid guesser = secured_token(RULE("app", "shop/prod", "write"));
     secured_expect(guesser.text, request, requests[_i][1], 403, "key:read");
@@ -447,7 +416,7 @@ TEST_SUITE(secured_apps)
     tcase_add_test(tcase, identity_reads_only_the_offered_document);
     tcase_add_test(tcase, default_policy_implies_no_identity);
     tcase_add_loop_test(tcase, deny_rule_overrides_the_identity_of_a_role, 0, 3);
-    tcase_add_test(tcase, identity_needs_a_valid_name_and_level_10);
+    tcase_add_test(tcase, identity_needs_a_valid_name);
     tcase_add_test(tcase, older_definition_gets_only_its_default_service);
     tcase_add_loop_test(tcase, identity_gets_a_service_only_from_someone_who_could_write_it, 0, 4);
     tcase_add_loop_test(tcase, only_the_policy_can_change_without_reading_the_layers, 0,

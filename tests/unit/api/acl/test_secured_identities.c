@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "base/frame.h"
-#include "statemachine/feature.h"
 #include "support/run.h"
 #include "unit/api/acl/secured_api.h"
 
@@ -31,11 +30,6 @@ static const char *rights_on(const char *name)
         }
     }
     return text;
-}
-
-static uint32_t level_of_last_write(void)
-{
-    return feature_level_of_command(rk_frame_body(rk_buf_bytes(&secured.frame)));
 }
 
 /* The cluster's datacenter is dc1. */
@@ -85,7 +79,6 @@ START_TEST(template_without_variables_grants_its_rules_and_reads_back)
 
     secured_do("PUT acl/role",
                formatted("{'Name':'r','TemplatedPolicies':[{'TemplateName':'%s'}]}", name));
-    ck_assert_uint_eq(level_of_last_write(), 9);
     secured_expect(ROOT_SECRET, "GET acl/role/name/r", "", 200,
                    formatted("'TemplatedPolicies':[{'TemplateID':'00000000-0000-0000-0000-"
                              "00000000000%c','TemplateName':'%s'}]",
@@ -96,23 +89,6 @@ START_TEST(template_without_variables_grants_its_rules_and_reads_back)
         "PUT acl/token/" ACCESSOR,
         formatted("{'TemplatedPolicies':[{'TemplateName':'%s','Datacenters':['far']}]}", name));
     ck_assert_str_eq(rights_on("any"), "");
-}
-END_TEST
-
-START_TEST(only_templates_without_variables_need_level_9)
-{
-    const char *names[] = {"builtin/service", "builtin/node", "builtin/service", "unused"};
-
-    names[_i] = "builtin/dns";
-    secured_do("PUT acl/token",
-               formatted("{" IDS ",'TemplatedPolicies':["
-                         "{'TemplateName':'%s','TemplateVariables':{'name':'a'}},"
-                         "{'TemplateName':'%s','TemplateVariables':{'name':'b'}},"
-                         "{'TemplateName':'%s','TemplateVariables':{'name':'c'}}]}",
-                         names[0], names[1], names[2]));
-    ck_assert_uint_eq(level_of_last_write(), _i < 3 ? 9 : 6);
-    secured_do("PUT acl/token/" ACCESSOR "/clone", "");
-    ck_assert_uint_eq(level_of_last_write(), _i < 3 ? 9 : 6);
 }
 END_TEST
 
@@ -168,7 +144,6 @@ TEST_SUITE(secured_identities)
                         3);
     tcase_add_loop_test(tcase, template_without_variables_grants_its_rules_and_reads_back, 0,
                         sizeof(templates) / sizeof(templates[0]));
-    tcase_add_loop_test(tcase, only_templates_without_variables_need_level_9, 0, 4);
     tcase_add_test(tcase, other_templates_need_a_name);
     tcase_add_test(tcase, service_identity_moves_its_instance_but_not_the_node);
 }

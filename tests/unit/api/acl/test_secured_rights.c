@@ -365,7 +365,7 @@ START_TEST(displacement_needs_the_right_to_the_failed_instance)
     secured_do(
         REGISTER,
         "{'Name':'old','Address':'10.1.1.1','Port':80,'Check':{'TTL':'1h','Status':'passing'}}");
-    secured_do("PUT agent/check/fail/service:old?node=host", "");
+    secured_do("PUT agent/check/fail/service:old?node=host&note=TTL+expired", "");
     secured_expect(secured_token(rules[_i]).text, REGISTER,
                    "{'Name':'web','Address':'10.1.1.1','Port':80}", 200, "");
     secured_do("GET catalog/services", "");
@@ -383,12 +383,12 @@ START_TEST(displacement_respects_a_denial_in_another_case)
     secured_do(
         REGISTER,
         "{'Name':'Old','Address':'10.1.1.1','Port':80,'Check':{'TTL':'1h','Status':'passing'}}");
-    secured_do("PUT agent/check/fail/service:Old?node=host", "");
+    secured_do("PUT agent/check/fail/service:Old?node=host&note=TTL+expired", "");
     secured_expect(secured_token(rules[_i]).text, REGISTER,
                    "{'Name':'web','Address':'10.1.1.1','Port':80}", 200, "");
     ck_assert_int_eq(sm_command_decode(rk_frame_body(rk_buf_bytes(&secured.frame)), &command),
                      RK_OK);
-    ck_assert(command.type == SM_COMMAND_GUARDED && !command.guarded.is_strict);
+    ck_assert(command.type == SM_COMMAND_GUARDED && command.guarded.is_strict);
     secured_do("GET catalog/services", "");
     ck_assert(secured_body_has("'Old'") == (_i == 0));
 }

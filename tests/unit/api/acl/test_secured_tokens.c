@@ -366,8 +366,9 @@ START_TEST(log_inspection_names_the_caller_and_the_changed_item)
     const struct uuid root = secured_uuid("AccessorID");
 
     secured_do("PUT acl/token/" ANONYMOUS_ID, "");
-    expect_shown(formatted(
-        "'accessor':'%s','command':{'type':'acl-set','accessor':'" ANONYMOUS_ID "'}}", root.text));
+    expect_shown(formatted("'accessor':'%s','command':{'type':'acl-put-9','accessor':'" ANONYMOUS_ID
+                           "'}}",
+                           root.text));
     secured_do("PUT acl/policy", "{'Name':'p'}");
     expect_shown(formatted("'policy':'%s'", secured_uuid("ID").text));
 }

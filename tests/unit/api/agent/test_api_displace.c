@@ -2,7 +2,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/feature_levels.h"
 #include "registry/check.h"
 #include "registry/report.h"
 #include "statemachine/command/displace.h"
@@ -12,6 +11,7 @@
 
 #define REGISTER "/v1/agent/service/register"
 #define HOST     "192.0.2.1"
+#define EXPIRED  "?note=TTL+expired" /* until then, a failed instance may be alive */
 #define TTL      ",\"Check\":{\"TTL\":\"1h\",\"Status\":\"passing\"}"
 #define TCP      ",\"Check\":{\"TCP\":\"localhost:80\",\"Interval\":\"1s\"}"
 
@@ -35,10 +35,10 @@ static void add(const char *name, uint32_t port, const char *fields)
 
 static void add_failed(const char *name, uint32_t port, const char *fields)
 {
-    char target[64];
+    char target[96];
 
     add(name, port, fields);
-    (void)snprintf(target, sizeof(target), "/v1/agent/check/fail/service:%s", name);
+    (void)snprintf(target, sizeof(target), "/v1/agent/check/fail/service:%s" EXPIRED, name);
     put_ok(target, "");
 }
 
@@ -139,10 +139,8 @@ END_TEST
 
 START_TEST(declined_check_displaces_nothing_from_feature_level_9)
 {
-    const struct sm_command raise = {.type = SM_COMMAND_FEATURE_LEVEL,
-                                     .feature_level.level = (uint32_t)_i};
 
-    ck_assert(sm_do(harness.sm, ++harness.index, &raise).accepted);
+    harness_set_level((uint32_t)_i);
     put_ok("/v1/catalog/register",
            "{\"Node\":\"a\",\"Address\":\"" HOST "\",\"Service\":{\"Service\":\"old\",\"Port\":80},"
            "\"Check\":{\"Name\":\"c\",\"ServiceID\":\"old\",\"Output\":\"" REGISTRY_NOT_RUN_TEXT
@@ -211,9 +209,10 @@ START_TEST(displacement_ends_sessions_and_removes_the_sidecar)
 {
     add("old", 80,
         ",\"Connect\":{\"SidecarService\":{\"Port\":21000}},\"Checks\":["
-        "{\"TTL\":\"1h\",\"Status\":\"passing\"},{\"TTL\":\"1h\",\"Status\":\"passing\"}]");
+        "{\"TCP\":\"localhost:80\",\"Interval\":\"1s\",\"Status\":\"passing\"},"
+        "{\"TTL\":\"1h\",\"Status\":\"passing\"}]");
     put_ok("/v1/session/create", "{\"ServiceChecks\":[{\"ID\":\"service:old:1\"}]}");
-    put_ok("/v1/agent/check/fail/service:old:2", "");
+    put_ok("/v1/agent/check/fail/service:old:2" EXPIRED, "");
     ck_assert_str_ne(get("/v1/session/list")->body, "[]");
     add("new", 80, "");
     expect("GET", "/v1/session/list", "", 200, "[]");
@@ -240,14 +239,6 @@ END_TEST
 #define HTTP(target)        CHECK("HTTP", target)
 #define STANDBY             "HTTP GET http://localhost/: 503 Service Unavailable Output: "
 
-static void level_set(uint32_t level)
-{
-    const struct sm_command raise = {.type = SM_COMMAND_FEATURE_LEVEL,
-                                     .feature_level.level = level};
-
-    ck_assert(sm_do(harness.sm, ++harness.index, &raise).accepted);
-}
-
 static const struct {
     const char *old_fields;
     const char *fields;
@@ -271,7 +262,6 @@ static const struct {
 
 START_TEST(standby_is_displaced_only_by_a_successor_with_its_target)
 {
-    level_set(SM_ROLES_LEVEL);
     add("old", 80, targets[_i].old_fields);
     report_failure("service:old", STANDBY);
     add("new", 80, targets[_i].fields);
@@ -281,7 +271,6 @@ END_TEST
 
 START_TEST(successor_without_a_probe_is_known_by_its_name_and_tags)
 {
-    level_set(SM_ROLES_LEVEL);
     add("old", 80, HTTP("/h") ",\"Tags\":[\"a\"]");
     report_failure("service:old", STANDBY);
     add("old", 80,
@@ -301,7 +290,7 @@ END_TEST
 
 START_TEST(other_role_is_displaced_if_it_is_dead_or_below_level_13)
 {
-    level_set(SM_ROLES_LEVEL - (_i == 0));
+    harness_set_level(_i == 0 ? 12 : 13);
     add("old", 80, HTTP("/primary"));
     report_failure("service:old", _i == 0 ? STANDBY : "HTTP GET /primary: connection refused");
     add("new", 80, HTTP("/replica"));
@@ -311,7 +300,6 @@ END_TEST
 
 START_TEST(successor_displaces_its_own_role_and_the_response_names_it)
 {
-    level_set(SM_ROLES_LEVEL);
     add("a;1", 80, HTTP("/a"));
     add("b", 80, HTTP("/b"));
     report_failure("service:a;1", STANDBY);

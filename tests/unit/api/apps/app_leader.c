@@ -1,5 +1,4 @@
 #include "unit/api/apps/app_leader.h"
-#include "base/feature_levels.h"
 
 #include "apps/result.h"
 #include "base/assert.h"
@@ -18,13 +17,6 @@ static void apply(struct sm *sm, struct sm_place *last, const struct sm_command 
     RK_ASSERT(status == RK_OK);
     sm_result_done(&result);
     rk_buf_done(&bytes);
-}
-
-void app_leader_raise_level(struct sm *sm, struct sm_place *last)
-{
-    apply(sm, last,
-          &(struct sm_command){.type = SM_COMMAND_FEATURE_LEVEL,
-                               .feature_level.level = SM_GUARANTEES_LEVEL});
 }
 
 void app_leader_merge(struct sm *sm, struct sm_place *last)

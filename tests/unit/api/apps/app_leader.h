@@ -8,7 +8,5 @@
 void app_leader_merge(struct sm *sm, struct sm_place *last);
 /* Lets the planner of a new leader run for a second of cluster time. */
 void app_leader_plan(struct sm *sm, struct sm_place *last);
-/* Raises the feature level to SM_GUARANTEES_LEVEL, with one entry. */
-void app_leader_raise_level(struct sm *sm, struct sm_place *last);
 
 #endif

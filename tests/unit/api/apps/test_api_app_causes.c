@@ -7,10 +7,6 @@
 static void history_open(void)
 {
     shop_open();
-    struct sm_place last = {.term = 3, .index = harness.index, .time_ms = harness.time_ms};
-    app_leader_raise_level(harness.sm, &last);
-    harness.index = last.index;
-    harness.time_ms = last.time_ms;
     change("/v1/history/config", "{`Enabled`:true}");
 }
 

@@ -7,9 +7,6 @@
 static void secrets_open(void)
 {
     shop_open();
-    struct sm_place last = {.term = 3, .index = harness.index, .time_ms = harness.time_ms};
-    app_leader_raise_level(harness.sm, &last);
-    harness.index = last.index;
     change("/v1/secret-prefix/shop/private/", "");
     change("/v1/secret-prefix/vault", "");
     change("/v1/kv/shop/host", "db.example.org");

@@ -1,7 +1,6 @@
 /* The listings of apps, the reports of instances, and the control of rollouts. */
 #include <stdio.h>
 
-#include "base/feature_levels.h"
 #include "statemachine/apps/apps.h"
 #include "support/sm_commands.h"
 #include "unit/api/apps/app_leader.h"
@@ -221,8 +220,7 @@ START_TEST(failed_rollout_names_the_instance_and_warns_later_writes)
     has("`Node`:`box`,`Instance`:`b`,`Held`:true},`HeldBack`:[`db.url`],`Revert`:[]"); /* history is disabled */
     put("/v1/kv/shop/password", "rotated");
     ck_assert_pstr_eq(header("X-Raftkv-Warning"),
-                      quoted("the keys of the app `shop/prod` still have settings that were rolled "
-                             "back, so this change may be held back with them"));
+                      quoted("settings of the app `shop/prod` stay held back: db.url"));
     put("/v1/kv/shop/db/url", "good");
     ck_assert_ptr_null(header("X-Raftkv-Warning"));
 }
@@ -313,11 +311,6 @@ END_TEST
 /* The stable version already has the value, so only the canary needs the hotfix. */
 START_TEST(hotfix_withdraws_a_candidate_that_would_undo_it)
 {
-    struct sm_place last = {.term = 3, .index = ++harness.index, .time_ms = harness.time_ms};
-
-    (void)sm_do_at(harness.sm, &last,
-                   &(struct sm_command){.type = SM_COMMAND_FEATURE_LEVEL,
-                                        .feature_level.level = SM_EVIDENCE_LEVEL});
     change("/v1/kv/shop/discounts", "off");
     change(SHOP_DEFINITION, "{" SHOP_LAYERS ",`Policy`:{`Steps`:[`1`,`pause`,`100%`]}}");
     shop_instance_add("a", "passing", 2);
@@ -326,7 +319,7 @@ START_TEST(hotfix_withdraws_a_candidate_that_would_undo_it)
     has("`discounts`:`on`");
     put("/v1/kv/shop/discounts", "off");
     expect("PUT", "/v1/apps/hotfix/shop/prod?key=shop/discounts&raw", "off", 200, "true");
-    last = (struct sm_place){.term = 3, .index = harness.index, .time_ms = harness.time_ms};
+    struct sm_place last = {.term = 3, .index = harness.index, .time_ms = harness.time_ms};
     app_leader_plan(harness.sm, &last); /* no merge, as during a freeze */
     get(SHOP_DOCUMENT "?instance=a&node=box");
     has("`discounts`:`off`");

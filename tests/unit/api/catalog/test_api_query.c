@@ -4,7 +4,6 @@
 
 #include "api/catalog/query_resolve.h"
 #include "base/frame.h"
-#include "statemachine/feature.h"
 #include "support/run.h"
 #include "unit/api/acl/secured_api.h"
 
@@ -236,25 +235,6 @@ START_TEST(only_acl_write_may_keep_a_hidden_token)
 }
 END_TEST
 
-/* --- the commands --- */
-
-START_TEST(only_new_features_need_level_6)
-{
-    static const char *const bodies[] = {
-        "{'Name':'q','Token':'','Template':{" TEMPLATE ",'Regexp':'','RemoveEmptyTags':false},"
-        "'Service':{'Service':'s','Failover':{'NearestN':0,'Datacenters':[]}}}",
-        "{'Name':'q','Template':{" TEMPLATE "},'Service':{'Service':'${name.full}'}}",
-        "{'Name':'q','Token':'t','Service':{'Service':'s'}}",
-        "{'Name':'q','Service':{'Service':'s','Failover':{'NearestN':1}}}",
-    };
-
-    secured_do("POST query", bodies[_i]);
-    const struct rk_bytes command =
-        sm_command_unguarded(rk_frame_body(rk_buf_bytes(&secured.frame)));
-    ck_assert_uint_eq(feature_level_of_command(command), _i == 0 ? 4 : 6);
-}
-END_TEST
-
 START_TEST(level_6_fields_have_a_fixed_encoding)
 {
     uint8_t golden[] = "\111\1\0\0\44\0\0\0" ID "\134\0\0\0"
@@ -300,6 +280,5 @@ TEST_SUITE(api_query)
     tcase_add_test(tcase, query_runs_with_its_own_token);
     tcase_add_test(tcase, query_works_only_while_its_token_exists);
     tcase_add_test(tcase, only_acl_write_may_keep_a_hidden_token);
-    tcase_add_loop_test(tcase, only_new_features_need_level_6, 0, 4);
     tcase_add_test(tcase, level_6_fields_have_a_fixed_encoding);
 }

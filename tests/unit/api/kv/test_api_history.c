@@ -103,13 +103,10 @@ START_TEST(every_kind_of_write_is_attributed)
 END_TEST
 
 /* A member of release 0.4.0 would take the mark for a corrupt entry. */
-START_TEST(transaction_outside_a_sync_is_marked_from_feature_level_11)
+START_TEST(transaction_outside_a_sync_is_marked)
 {
-    const struct sm_command raise = {.type = SM_COMMAND_FEATURE_LEVEL,
-                                     .feature_level.level = (uint32_t)_i};
     static const char *const declarations[] = {NULL, "true", "false"};
 
-    ck_assert(sm_do(harness.sm, ++harness.index, &raise).accepted);
     for (int i = 0; i < COUNT(declarations); i++) {
         char body[96];
         harness.headers_count = 0;
@@ -120,8 +117,7 @@ START_TEST(transaction_outside_a_sync_is_marked_from_feature_level_11)
                        "[{\"KV\":{\"Verb\":\"set\",\"Key\":\"k\",\"Flags\":%d}}]", i);
         expect_containing("PUT", "/v1/txn", body, 200, "Results");
         expect_containing("GET", "/v1/kv/k?history&limit=1", "", 200, "transaction");
-        ck_assert_int_eq(strstr(harness.answer.body, "\"OutsideSync\":true") != NULL,
-                         _i == 11 && i != 1);
+        ck_assert_int_eq(strstr(harness.answer.body, "\"OutsideSync\":true") != NULL, i != 1);
     }
 }
 END_TEST
@@ -543,7 +539,7 @@ TEST_SUITE(api_history)
     tcase_add_test(tcase, time_is_refused_while_the_history_is_dated_in_the_future);
     tcase_add_test(tcase, version_has_its_author_message_and_time);
     tcase_add_loop_test(tcase, every_kind_of_write_is_attributed, 0, COUNT(writes));
-    tcase_add_loop_test(tcase, transaction_outside_a_sync_is_marked_from_feature_level_11, 10, 12);
+    tcase_add_test(tcase, transaction_outside_a_sync_is_marked);
     tcase_add_test(tcase, only_a_trusted_proxy_names_the_client);
     tcase_add_loop_test(tcase, malformed_message_rejects_the_write, 0, 4);
     tcase_add_test(tcase, retry_from_another_address_is_applied_once);

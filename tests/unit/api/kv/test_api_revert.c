@@ -2,7 +2,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/feature_levels.h"
 #include "statemachine/versions/revert.h"
 #include "support/run.h"
 #include "support/sm_commands.h"
@@ -22,15 +21,6 @@ static void changed_open(void)
     del("/v1/kv/app/deleted");
     put("/v1/kv/app/new", "bad");
     put("/v1/kv/app2/other", "stays");
-}
-
-static void level_raise(void)
-{
-    const struct sm_command command = {.type = SM_COMMAND_FEATURE_LEVEL,
-                                       .feature_level.level = SM_REVERT_LEVEL};
-
-    const struct sm_place place = {.term = 1, .index = ++harness.index, .time_ms = harness.time_ms};
-    (void)sm_do_at(harness.sm, &place, &command);
 }
 
 static void expect_good_state(void)
@@ -155,7 +145,6 @@ START_TEST(atomic_revert_writes_up_to_32_mib)
     static const uint8_t zeros[RK_VALUE_SIZE_MAX];
     char target[96];
 
-    level_raise();
     expect("PUT", "/v1/history/config", "{\"MaxSize\":134217728}", 200, "true");
     for (uint32_t i = 0; i < 128; i++) {
         snprintf(target, sizeof(target), "/v1/kv/large/%02u?flags=%u", i % 64, i);
@@ -215,7 +204,6 @@ END_TEST
 
 START_TEST(erased_key_is_skipped_by_a_revert_and_on_request_by_a_listing)
 {
-    level_raise();
     del("/v1/history/kv/app/deleted");
     expect_containing("GET", "/v1/kv/app/?keys&at=5", "", 410,
                       "was erased: the oldest available point is index 7");

@@ -119,13 +119,11 @@ END_TEST
 /* From feature level 9 on, an entry stops ending sessions when it has released SM_SESSION_LOCKS_MAX locks. */
 START_TEST(sessions_with_many_locks_are_left_to_the_leaders_expiry)
 {
-    const struct sm_command raise = {.type = SM_COMMAND_FEATURE_LEVEL,
-                                     .feature_level.level = (uint32_t)_i};
     char target[128];
     struct rk_buf items;
     struct sm_command_expire expire;
 
-    (void)sm_do(harness.sm, ++harness.index, &raise);
+    harness_set_level((uint32_t)_i);
     for (int i = 0; i < 4; i++) {
         does(CREATE, OF_WEB);
         memcpy(session, harness.answer.body + strlen("{\"ID\":\""), sizeof(session) - 1);

@@ -155,7 +155,7 @@ static inline bool serves(const char *name, const char *document)
 static inline void apps_open(void)
 {
     is_n3_dead = false;
-    leader_open_upgraded();
+    leader_open_complete();
     fixture.random_step = 1;
     run_for(500);
 }

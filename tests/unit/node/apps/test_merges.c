@@ -1,7 +1,6 @@
 /* The leader's merges of apps, and the reads that wait for them. */
 #include <poll.h>
 
-#include "base/feature_levels.h"
 #include "statemachine/image/image.h"
 #include "statemachine/image/restore.h"
 #include "statemachine/size.h"
@@ -60,40 +59,6 @@ static void assert_quiet(void)
 }
 
 /* -- merges -- */
-
-START_TEST(first_definition_raises_the_feature_level)
-{
-    const uint32_t oldest_level = _i == 0 ? SM_GUARANTEES_LEVEL : SM_EVIDENCE_LEVEL;
-
-    fixture_close();
-    leader_open();
-    fixture.others_level = oldest_level;
-    run_for(500);
-    ck_assert_uint_lt(sm_feature_level(context->sm), SM_APPS_LEVEL);
-    ck_assert_int_eq(set_app(definition_of("shop", "shop/")), RK_NOT_LEADER);
-    commit();
-    ck_assert_uint_eq(sm_feature_level(context->sm), oldest_level);
-    start_shop();
-    ck_assert(serves("shop", "{\"v\":\"1\"}"));
-}
-END_TEST
-
-START_TEST(definition_keeps_its_author_while_the_level_is_raised)
-{
-    struct rk_buf inner =
-        command_frame(&(struct sm_command){.type = SM_COMMAND_APP_SET, .app_set.name = text("a")});
-    struct rk_buf frame = command_frame(&(struct sm_command){
-        .type = SM_COMMAND_ANNOTATED,
-        .annotated = {.wall_ms = 1, .command = rk_frame_body(rk_buf_bytes(&inner))}});
-
-    fixture_close();
-    leader_open();
-    feature_fall_back(context, proposals->peers, &frame);
-    ck_assert_int_eq(*rk_frame_body(rk_buf_bytes(&frame)).data, SM_COMMAND_ANNOTATED);
-    rk_buf_done(&frame);
-    rk_buf_done(&inner);
-}
-END_TEST
 
 START_TEST(only_a_changed_document_gets_a_version_with_a_new_id)
 {
@@ -496,8 +461,6 @@ END_TEST
 TEST_SUITE(merges)
 {
     tcase_add_checked_fixture(tcase, apps_open, fixture_close);
-    tcase_add_loop_test(tcase, first_definition_raises_the_feature_level, 0, 2);
-    tcase_add_test(tcase, definition_keeps_its_author_while_the_level_is_raised);
     tcase_add_test(tcase, only_a_changed_document_gets_a_version_with_a_new_id);
     tcase_add_test(tcase, broken_app_keeps_its_version_until_it_is_repaired);
     tcase_add_loop_test(tcase, apps_share_entries_of_bounded_size, 0, 2);

@@ -1,4 +1,5 @@
 /* The leader records the incarnations and addresses of members. */
+#include "base/feature_levels.h"
 #include "node/bootstrap/record_member.h"
 
 #include <stdio.h>
@@ -83,19 +84,10 @@ END_TEST
 
 START_TEST(old_version_is_recorded_only_after_its_upgrade)
 {
-    const struct sm_place place = {.term = 1, .index = context->last_applied + 1};
-    const struct sm_command raise = {.type = SM_COMMAND_FEATURE_LEVEL, .feature_level.level = 2};
-    struct sm_result result;
-    struct rk_buf command;
-
-    rk_buf_init(&command, RK_COMMAND_SIZE_MAX);
-    sm_command_encode(&raise, &command);
-    ck_assert_int_eq(sm_apply(context->sm, &place, rk_buf_bytes(&command), &result), RK_OK);
-    sm_result_done(&result);
-    rk_buf_done(&command);
+    sender.envelope.feature_level = RK_FEATURE_LEVEL_MAX - 1;
 
     ck_assert(!records_sender());
-    sender.envelope.feature_level = 2;
+    sender.envelope.feature_level = RK_FEATURE_LEVEL_MAX;
     ck_assert(records_sender());
 }
 END_TEST

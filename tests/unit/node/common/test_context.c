@@ -1,5 +1,7 @@
 /* Tests of the predicates on the node context. */
+#include "base/feature_levels.h"
 #include "node/common/context.h"
+#include "support/sm_commands.h"
 
 #include <check.h>
 
@@ -20,8 +22,17 @@ static void setup(void)
                  .leader = SELF,
                  .hard_state = {.term = TERM},
                  .is_term_committed = true},
+        .sm = sm_new(),
         .last_applied = 10,
     };
+    (void)sm_do(context.sm, 1,
+                &(struct sm_command){.type = SM_COMMAND_FEATURE_LEVEL,
+                                     .feature_level.level = RK_FEATURE_LEVEL_MIN});
+}
+
+static void teardown(void)
+{
+    sm_free(context.sm);
 }
 
 START_TEST(node_without_a_configuration_does_not_count_as_leader)
@@ -67,7 +78,7 @@ END_TEST
 
 TEST_SUITE(context)
 {
-    tcase_add_checked_fixture(tcase, setup, NULL);
+    tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, node_without_a_configuration_does_not_count_as_leader);
     tcase_add_test(tcase, leader_proposes_once_its_previous_entry_is_applied);
     tcase_add_test(tcase, entry_of_a_former_term_is_not_waited_for);

@@ -1,5 +1,4 @@
 /* Tests of applying committed entries and publishing the state, on a leader. */
-#include "base/feature_levels.h"
 #include "node/consensus/apply.h"
 
 #include "node/common/command_frame.h"
@@ -141,7 +140,6 @@ START_TEST(large_revert_takes_several_runs_and_later_entries_wait)
 {
     static const uint8_t value[1 << 19];
 
-    node->context.sm->feature_level = RK_FEATURE_LEVEL_MAX;
     append(&(struct sm_command){
         .type = SM_COMMAND_VERSIONS_CONFIG,
         .versions_config = {.fields = SM_VERSIONS_FIELD_ENABLED, .is_enabled = true}});

@@ -396,11 +396,6 @@ END_TEST
 
 /* --- elections --- */
 
-static void feature_level_set(uint32_t level)
-{
-    apply(&(struct sm_command){.type = SM_COMMAND_FEATURE_LEVEL, .feature_level.level = level});
-}
-
 static void pass_terms(uint32_t count, uint32_t term_ms)
 {
     for (uint32_t i = 0; i < count; i++) {
@@ -420,7 +415,6 @@ static void a_is_removed_after_a_minute_of_terms(void)
 
 START_TEST(new_leaders_continue_the_removal_time)
 {
-    feature_level_set(9);
     if (_i == 0) {
         enroll("a", REMOVED_AFTER("1m"));
     } else {
@@ -440,7 +434,6 @@ END_TEST
 
 START_TEST(new_output_does_not_restart_the_removal_time_of_later_leaders)
 {
-    feature_level_set(9);
     catalog_check_set("c", "\"TCP\":\"h:1\"", "");
     for (uint32_t i = 0; i < 12; i++) {
         check_report("c", REGISTRY_CRITICAL, i % 2 == 0 ? "timeout" : "no route to host");
@@ -453,7 +446,6 @@ END_TEST
 
 START_TEST(recovery_decline_and_registration_restart_the_removal_time_of_later_leaders)
 {
-    feature_level_set(9);
     catalog_check_set("c", "\"TCP\":\"h:1\"", "");
     check_report("c", REGISTRY_CRITICAL, "timeout");
     pass_terms(10, 5000);
@@ -475,7 +467,6 @@ END_TEST
 
 START_TEST(halted_time_does_not_count_for_later_leaders)
 {
-    feature_level_set(9);
     instances_set("web", "cut", 0, 4, SILENT);
     pass_terms(10, 20000);
     instances_set("web", "cut", 0, 2, "");
@@ -488,7 +479,6 @@ END_TEST
 
 START_TEST(new_leaders_continue_a_halt_unless_it_has_ended)
 {
-    feature_level_set(9);
     (void)deploy("11110000");
     if (_i == 1) {
         pass_ms(10 * MINUTE_MS);
@@ -506,20 +496,10 @@ END_TEST
 /* The survey of this service takes several slices, during which a new leader halts removals. */
 START_TEST(short_terms_remove_a_large_deployment)
 {
-    feature_level_set(9);
     instances_set("web", "old", 0, 700, SILENT);
     instances_set("web", "new", 0, 700, "");
     pass_terms(16, 5000);
     ck_assert_uint_eq(instances_count(), 700);
-}
-END_TEST
-
-START_TEST(removal_time_is_not_logged_below_feature_level_9)
-{
-    feature_level_set(8);
-    instances_set("web", "i", 0, 1, SILENT);
-    pass_terms(3, 5000);
-    ck_assert_uint_eq(clock_entries, 0);
 }
 END_TEST
 
@@ -531,7 +511,6 @@ END_TEST
 
 static void reap_default_set(uint32_t ms)
 {
-    feature_level_set(9);
     options.reap_critical_after_ms = ms;
     options.is_reap_default = true;
 }
@@ -679,7 +658,6 @@ TEST_SUITE(check_removal)
     tcase_add_test(tcase, halted_time_does_not_count_for_later_leaders);
     tcase_add_loop_test(tcase, new_leaders_continue_a_halt_unless_it_has_ended, 0, 2);
     tcase_add_test(tcase, short_terms_remove_a_large_deployment);
-    tcase_add_test(tcase, removal_time_is_not_logged_below_feature_level_9);
     tcase_add_test(tcase, default_of_72_hours_keeps_a_standby_and_removes_a_crashed_instance);
     tcase_add_loop_test(tcase, only_the_status_of_the_answer_spares_an_instance, 0,
                         sizeof(answers) / sizeof(answers[0]));

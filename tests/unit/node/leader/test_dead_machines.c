@@ -1,7 +1,6 @@
 /* Once a machine with a named proxy has died, an answer at its address does not bring its instances back. */
 #include "base/array.h"
 #include "base/net/local_proxy.h"
-#include "node/propose/feature_level.h"
 #include "registry/local.h"
 #include "unit/node/leader/expiry_fixture.h"
 
@@ -9,20 +8,6 @@
 #define NAT     "172.17.0.2 via 10.1.1.7, "
 #define PROBED  "\"Status\":\"passing\",\"TCP\":\"localhost:80\",\"Interval\":\"1s\""
 #define PASSING "/v1/health/service/web?passing"
-
-static enum feature_support support;
-
-/* NOLINTBEGIN(bugprone-reserved-identifier): the linker defines this name */
-enum feature_support __wrap_feature_support(const struct node_context *of,
-                                            const struct node_peers *peers, uint32_t level);
-/* NOLINTEND(bugprone-reserved-identifier) */
-
-enum feature_support __wrap_feature_support(const struct node_context *of,
-                                            const struct node_peers *peers, uint32_t level)
-{
-    (void)of, (void)peers, (void)level;
-    return support;
-}
 
 static void claim(const char *node, const char *notes, const char *value)
 {
@@ -46,7 +31,6 @@ static void machine_start(const char *notes)
 {
     static const uint8_t address[] = {[10] = 0xff, 0xff, 10, 1, 1, 7};
 
-    support = FEATURE_SUPPORTED;
     memcpy(harness.peer, address, sizeof(address));
     claim("h", notes, PROXY_CLAIM_NEW);
     enroll("a", PROBED);
@@ -223,18 +207,6 @@ START_TEST(replayed_marks_settle_the_loss)
 }
 END_TEST
 
-START_TEST(older_members_get_no_marks)
-{
-    machine_start(HERE "boot a.");
-    support = _i == 0 ? FEATURE_UNSUPPORTED : FEATURE_UNCONFIRMED;
-    if (_i == 2) { /* then a member that is down cannot be older */
-        apply(&(struct sm_command){.type = SM_COMMAND_FEATURE_LEVEL, .feature_level.level = 14});
-    }
-    machine_dies_and_its_address_answers();
-    ck_assert_uint_eq(offered(), _i == 2 ? 0 : 3);
-}
-END_TEST
-
 START_TEST(expired_instance_returns_with_its_own_update)
 {
     machine_start(HERE "boot a.");
@@ -337,7 +309,6 @@ TEST_SUITE(dead_machines)
     tcase_add_test(tcase, machines_that_die_together_are_all_marked);
     tcase_add_test(tcase, next_leader_finishes_what_the_log_has_refused);
     tcase_add_test(tcase, replayed_marks_settle_the_loss);
-    tcase_add_loop_test(tcase, older_members_get_no_marks, 0, 3);
     tcase_add_test(tcase, expired_instance_returns_with_its_own_update);
     tcase_add_test(tcase, machine_with_local_checks_dies_with_its_proxy);
     tcase_add_test(tcase, renewal_without_local_checks_returns_them_to_the_members);

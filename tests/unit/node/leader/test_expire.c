@@ -119,7 +119,7 @@ END_TEST
 
 TEST_SUITE(expire)
 {
-    tcase_add_checked_fixture(tcase, leader_open_upgraded, fixture_close);
+    tcase_add_checked_fixture(tcase, leader_open_complete, fixture_close);
     tcase_add_test(tcase, keys_expire_at_their_deadline_and_not_before);
     tcase_add_test(tcase, pitfall_131_one_expiry_is_in_flight_at_a_time);
     tcase_add_test(tcase, entry_of_an_earlier_term_does_not_delay_an_expiry);

@@ -161,17 +161,6 @@ START_TEST(rejected_changes_are_retried_by_the_next_scan)
 }
 END_TEST
 
-/* In a new cluster, the first scan is rejected until the feature level has been raised. */
-START_TEST(scan_is_repeated_at_once_when_the_feature_level_has_changed)
-{
-    fixture_close();
-    leader_open();
-    acknowledge("n3");
-    commit_after(0, 1);
-    commit_after(0, 3);
-}
-END_TEST
-
 START_TEST(sessions_of_a_critical_member_are_invalidated_before_it_passes)
 {
     commit_after(0, 3);
@@ -227,7 +216,7 @@ END_TEST
 
 TEST_SUITE(health)
 {
-    tcase_add_checked_fixture(tcase, leader_open_upgraded, fixture_close);
+    tcase_add_checked_fixture(tcase, leader_open_complete, fixture_close);
     tcase_add_test(tcase, members_are_recorded_once);
     tcase_add_test(tcase, new_address_of_a_member_is_recorded);
     tcase_add_test(tcase, unreachable_member_is_critical_after_the_timeout_and_not_before);
@@ -236,7 +225,6 @@ TEST_SUITE(health)
     tcase_add_test(tcase, follower_proposes_nothing);
     tcase_add_test(tcase, pitfall_131_changes_in_flight_are_not_proposed_again);
     tcase_add_test(tcase, rejected_changes_are_retried_by_the_next_scan);
-    tcase_add_test(tcase, scan_is_repeated_at_once_when_the_feature_level_has_changed);
     tcase_add_test(tcase, sessions_of_a_critical_member_are_invalidated_before_it_passes);
     tcase_add_test(tcase, former_member_becomes_critical_and_is_then_removed);
     tcase_add_test(tcase, sessions_of_an_unknown_node_are_invalidated);

@@ -1,8 +1,8 @@
 /* One wrong wall clock, on the leader or on another member, deletes neither tokens nor versions of keys. */
 #include "base/feature_levels.h"
 #include "base/le.h"
+#include "statemachine/levels.h"
 #include "statemachine/versions/versions.h"
-#include "support/quick.h"
 #include "unit/node/propose/leader_fixture.h"
 
 enum { NOW_MS = 100000000, HOUR_MS = 3600000, AHEAD_MS = NOW_MS + (8 * HOUR_MS), SILENT = 0 };
@@ -35,25 +35,11 @@ static void upkeep_with(struct clocks clocks)
     }
 }
 
-static void level_raise(uint32_t level)
-{
-    const struct sm_command raise = {.type = SM_COMMAND_FEATURE_LEVEL,
-                                     .feature_level.level = level};
-
-    while (sm_feature_level(context->sm) < level) {
-        (void)proposals_add_own(proposals, &raise);
-        commit();
-    }
-}
-
 static void open_at_level(uint32_t level)
 {
-    leader_open();
-    acknowledge("n3");
-    fixture_peer("n2")->feature_level = level;
-    fixture_peer("n3")->feature_level = level;
+    leader_open_complete();
     fixture.wall_ms = NOW_MS;
-    level_raise(level);
+    fixture_set_level(level);
 }
 
 /* -- tokens -- */
@@ -122,30 +108,6 @@ START_TEST(token_is_purged_only_by_a_time_that_a_quorum_confirms)
     ck_assert_uint_eq(tokens_count(), 2);
     upkeep_with((struct clocks){{AHEAD_MS, AHEAD_MS, AHEAD_MS}});
     ck_assert_uint_eq(tokens_count(), 0);
-}
-END_TEST
-
-START_TEST(token_from_the_future_does_not_replace_a_valid_one)
-{
-    open_at_level(ACL_EXTENDED_LEVEL - 1);
-    clocks_set(right);
-    for (uint32_t i = 1; i < ACL_BASIC_TOKENS_MAX; i++) {
-        quick_assert(token_add(i, AHEAD_MS, NOW_MS + HOUR_MS) == RK_OK);
-        if (i % 128 == 0) {
-            commit();
-        }
-    }
-    /* The token that fills the table is not applied yet. */
-    ck_assert_int_eq(token_add(ACL_BASIC_TOKENS_MAX, NOW_MS, NOW_MS + HOUR_MS), RK_OK);
-    ck_assert_int_eq(token_add(ACL_BASIC_TOKENS_MAX + 1, AHEAD_MS, 0), RK_BEHIND);
-    ck_assert_ptr_nonnull(strstr(proposals->feature.reason, "clocks disagree"));
-    commit();
-
-    clocks_set((struct clocks){{AHEAD_MS, NOW_MS, NOW_MS}});
-    ck_assert_int_eq(token_add(ACL_BASIC_TOKENS_MAX + 1, AHEAD_MS, 0), RK_BEHIND);
-    clocks_set((struct clocks){{AHEAD_MS, AHEAD_MS, NOW_MS}});
-    ck_assert_int_eq(token_add(ACL_BASIC_TOKENS_MAX + 1, AHEAD_MS, 0), RK_OK);
-    commit();
 }
 END_TEST
 
@@ -223,7 +185,7 @@ static void history_open(uint32_t level)
 
 START_TEST(leader_that_is_ahead_evicts_no_version)
 {
-    history_open(_i == 0 ? SM_TIMELINE_LEVEL - 1 : SM_TIMELINE_LEVEL);
+    history_open(RK_FEATURE_LEVEL_MAX);
     upkeep_with((struct clocks){{AHEAD_MS, SILENT, SILENT}});
     upkeep_with((struct clocks){{AHEAD_MS, NOW_MS, SILENT}});
     upkeep_with(right);
@@ -242,22 +204,14 @@ START_TEST(settings_from_a_member_that_is_ahead_evict_no_version)
                                                    .max_versions = 10,
                                                    .wall_ms = AHEAD_MS}};
 
-    history_open(_i == 0 ? SM_TIMELINE_LEVEL - 1 : SM_TIMELINE_LEVEL);
-    ck_assert_int_eq(add_command(&limit), _i == 0 ? RK_BEHIND : RK_OK);
+    history_open(RK_FEATURE_LEVEL_MAX);
+    ck_assert_int_eq(add_command(&limit), RK_OK);
     limit.versions_config.wall_ms = NOW_MS;
     ck_assert_int_eq(add_command(&limit), RK_OK);
     commit();
     ck_assert_uint_eq(versions_count(), 3);
 }
 END_TEST
-
-static void timeline_level_raise(void)
-{
-    fixture_peer("n2")->feature_level = SM_TIMELINE_LEVEL;
-    fixture_peer("n3")->feature_level = SM_TIMELINE_LEVEL;
-    acknowledge("n3");
-    level_raise(SM_TIMELINE_LEVEL);
-}
 
 START_TEST(settings_do_not_begin_the_timeline_in_the_future)
 {
@@ -271,8 +225,15 @@ START_TEST(settings_do_not_begin_the_timeline_in_the_future)
 
     history_open(SM_TIMELINE_LEVEL - 1);
     commit_command(&future);
-    timeline_level_raise();
+    fixture_set_level(RK_FEATURE_LEVEL_MIN);
     ck_assert_int_eq(add_command(&limit), RK_BEHIND);
+    struct rk_buf inner = command_frame(&limit);
+    const struct sm_command once = {.type = SM_COMMAND_ONCE,
+                                    .once = {.token = {(const uint8_t *)"t", 1},
+                                             .window_ms = HOUR_MS,
+                                             .command = rk_frame_body(rk_buf_bytes(&inner))}};
+    ck_assert_int_eq(add_command(&once), RK_BEHIND);
+    rk_buf_done(&inner);
     upkeep_with(right);
     commit_command(&limit);
     ck_assert_uint_eq(versions_count(), 3);
@@ -294,7 +255,7 @@ static void entry_commit_at(uint64_t wall_ms)
 START_TEST(first_trim_after_the_raise_waits_for_a_majority)
 {
     history_open(SM_TIMELINE_LEVEL - 1);
-    timeline_level_raise();
+    fixture_set_level(RK_FEATURE_LEVEL_MIN);
     upkeep_with((struct clocks){{AHEAD_MS, NOW_MS, SILENT}});
     upkeep_with(right);
     ck_assert_uint_eq(versions_count(), 3);
@@ -304,7 +265,7 @@ END_TEST
 START_TEST(timeline_begins_before_a_clock_can_jump)
 {
     history_open(SM_TIMELINE_LEVEL - 1);
-    timeline_level_raise();
+    fixture_set_level(RK_FEATURE_LEVEL_MIN);
     /* All clocks show the history's time, so nothing else calls for a trim. */
     const struct sm_root root = sm_view(context->sm);
     const uint64_t now_ms = sm_versions_wall_ms(
@@ -318,41 +279,16 @@ START_TEST(timeline_begins_before_a_clock_can_jump)
 }
 END_TEST
 
-START_TEST(idempotent_settings_from_a_member_that_is_ahead_evict_no_version)
-{
-    const struct sm_command limit = {.type = SM_COMMAND_VERSIONS_CONFIG,
-                                     .versions_config = {.fields = SM_VERSIONS_FIELD_VERSIONS,
-                                                         .max_versions = 10,
-                                                         .wall_ms = _i == 0 ? AHEAD_MS : NOW_MS}};
-    struct rk_buf inner;
-
-    history_open(SM_TIMELINE_LEVEL - 1);
-    rk_buf_init(&inner, RK_COMMAND_SIZE_MAX);
-    sm_command_encode(&limit, &inner);
-    const struct sm_command once = {.type = SM_COMMAND_ONCE,
-                                    .once = {.token = {(const uint8_t *)"t", 1},
-                                             .window_ms = HOUR_MS,
-                                             .command = rk_buf_bytes(&inner)}};
-    ck_assert_int_eq(add_command(&once), _i == 0 ? RK_BEHIND : RK_OK);
-    commit();
-    ck_assert_uint_eq(versions_count(), 3);
-    rk_buf_done(&inner);
-}
-END_TEST
-
 TEST_SUITE(wrong_clock)
 {
     tcase_add_checked_fixture(tcase, NULL, fixture_close);
     tcase_add_loop_test(tcase, token_is_purged_only_by_a_time_that_a_quorum_confirms, 0,
                         sizeof(purges) / sizeof(purges[0]));
-    tcase_add_test(tcase, token_from_the_future_does_not_replace_a_valid_one);
     tcase_add_loop_test(tcase, token_gets_no_expiry_from_a_wrong_clock, 0,
                         sizeof(issues) / sizeof(issues[0]));
     tcase_add_test(tcase, settings_do_not_begin_the_timeline_in_the_future);
     tcase_add_test(tcase, first_trim_after_the_raise_waits_for_a_majority);
     tcase_add_test(tcase, timeline_begins_before_a_clock_can_jump);
-    tcase_add_loop_test(tcase, leader_that_is_ahead_evicts_no_version, 0, 2);
-    tcase_add_loop_test(tcase, settings_from_a_member_that_is_ahead_evict_no_version, 0, 2);
-    tcase_add_loop_test(tcase, idempotent_settings_from_a_member_that_is_ahead_evict_no_version, 0,
-                        2);
+    tcase_add_test(tcase, leader_that_is_ahead_evicts_no_version);
+    tcase_add_test(tcase, settings_from_a_member_that_is_ahead_evict_no_version);
 }

@@ -125,19 +125,6 @@ START_TEST(failed_transfer_is_repeated_with_another_voter)
 }
 END_TEST
 
-START_TEST(member_that_reports_nothing_is_the_last_resort)
-{
-    const struct follower old = {.disk = OLD};
-
-    acknowledge("n3");
-    run(1000, old, _i == 0 ? room : full);
-    ck_assert_uint_eq(transfers[0], 0);
-    ck_assert_uint_eq(transfers[1], _i == 0 ? 1 : 0);
-    run(1000 + (2 * context->options->election_timeout_ms), old, full);
-    ck_assert_uint_ge(transfers[0], 1);
-}
-END_TEST
-
 START_TEST(follower_reports_its_disk_once_it_is_measured)
 {
     static struct wire_message response;
@@ -178,7 +165,6 @@ TEST_SUITE(disk_handover)
     tcase_add_test(tcase, leader_with_room_stays);
     tcase_add_test(tcase, leadership_stays_when_a_shared_disk_fills);
     tcase_add_test(tcase, failed_transfer_is_repeated_with_another_voter);
-    tcase_add_loop_test(tcase, member_that_reports_nothing_is_the_last_resort, 0, 2);
     tcase_add_loop_test(tcase, follower_reports_its_disk_once_it_is_measured, 0, 3);
     tcase_add_test(tcase, report_from_before_a_shared_disk_filled_causes_no_transfer);
 }

@@ -1,4 +1,5 @@
 /* AppendEntries requests to one peer: from the log cache, from the disk, and flow control. */
+#include "base/feature_levels.h"
 #include "node/peer/appends.h"
 
 #include "base/frame.h"
@@ -74,6 +75,7 @@ static void setup(void)
     context->view =
         (struct raft_view){.role = RAFT_LEADER, .hard_state = {.term = TERM}, .commit_index = 5};
     peer = fixture_peer("n2");
+    peer->feature_level = fixture.others_level;
     make_log(8, SMALL);
 }
 
@@ -287,7 +289,7 @@ END_TEST
 
 START_TEST(failed_post_is_reported_to_the_core)
 {
-    static struct peer unknown = {.id = 7};
+    static struct peer unknown = {.id = 7, .feature_level = RK_FEATURE_LEVEL_MAX};
 
     peer = &unknown; /* transport_post() fails */
     add_and_pump(7, 8);

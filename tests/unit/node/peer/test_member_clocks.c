@@ -7,7 +7,7 @@ enum { NOW_MS = 100000000, HOUR_MS = 3600000 };
 
 static void setup(void)
 {
-    leader_open_upgraded();
+    leader_open_complete();
     fixture.wall_ms = NOW_MS;
 }
 

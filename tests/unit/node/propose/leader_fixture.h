@@ -2,7 +2,6 @@
 #ifndef RK_TESTS_UNIT_NODE_PROPOSE_LEADER_FIXTURE_H
 #define RK_TESTS_UNIT_NODE_PROPOSE_LEADER_FIXTURE_H
 
-#include "base/feature_levels.h"
 #include "node/common/command_frame.h"
 #include "support/run.h"
 #include "unit/node/node_fixture.h"
@@ -61,29 +60,20 @@ static inline void step_down(void)
     ck_assert(context_has_leader(context));
 }
 
-/* The node leads. n2 has responded, n3 has not, and both support every feature level. */
+/* The node leads. n2 has responded, and n3 has not. */
 static inline void leader_open(void)
 {
     fixture_open();
     context = &fixture.node->context;
     proposals = &fixture.node->proposals;
-    fixture.others_level = RK_FEATURE_LEVEL_MAX;
     fixture_lead();
-    fixture_peer("n3")->feature_level = RK_FEATURE_LEVEL_MAX;
 }
 
-/* In addition, n3 has responded and the cluster is at the highest feature level. */
-static inline void leader_open_upgraded(void)
+/* In addition, n3 has responded. */
+static inline void leader_open_complete(void)
 {
-    const struct sm_command raise = {.type = SM_COMMAND_FEATURE_LEVEL,
-                                     .feature_level.level = RK_FEATURE_LEVEL_MAX};
-
     leader_open();
     acknowledge("n3");
-    while (sm_feature_level(context->sm) < RK_FEATURE_LEVEL_MAX) {
-        (void)proposals_add_own(proposals, &raise);
-        commit();
-    }
 }
 
 #endif

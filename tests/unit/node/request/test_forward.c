@@ -1,5 +1,4 @@
 /* Write forwarding, on the follower and on the leader. */
-#include "base/feature_levels.h"
 #include "unit/node/request/write_fixture.h"
 
 #include "node/propose/forward_response.h"
@@ -95,19 +94,6 @@ START_TEST(batch_that_cannot_be_sent_returns_to_the_front)
     ck_assert_uint_eq(writes->large.own.count, 3);
     ck_assert_ptr_eq(writes->large.own.first, first);
     ck_assert(forwards_are_idle(&writes->forwards));
-}
-END_TEST
-
-START_TEST(only_writes_that_the_leader_cannot_read_are_rejected)
-{
-    fixture.others_level = RK_FEATURE_LEVEL_FIRST;
-    follow();
-    const struct client_request *request = submit(guarded(put_frame(SMALL), true));
-    (void)put((uint32_t)_i, SMALL);
-    turn();
-    ck_assert_int_eq(status_of(request), RK_BEHIND);
-    ck_assert_int_eq(sent.count, _i);
-    ck_assert_int_eq(sent.writes_count, _i);
 }
 END_TEST
 
@@ -337,12 +323,12 @@ END_TEST
 
 START_TEST(rejected_write_carries_the_reason)
 {
-    fixture.others_level = RK_FEATURE_LEVEL_FIRST;
     lead();
-    const struct batch *batch = receive_one(guarded(put_frame(SMALL), true));
+    fill_state();
+    const struct batch *batch = receive_one(put_frame(LARGE_SIZE / 2));
     const struct rk_bytes result = response_to(batch)->items[0].result;
     ck_assert_int_eq(batch_status(batch), RK_BEHIND);
-    ck_assert_ptr_nonnull(memmem(result.data, result.size, "too old", 7));
+    ck_assert_ptr_nonnull(memmem(result.data, result.size, "max-state-size", 14));
 }
 END_TEST
 
@@ -477,7 +463,6 @@ TEST_SUITE(forward)
     tcase_add_test(tcase, large_writes_have_their_own_batch_with_a_longer_timeout);
     tcase_add_test(tcase, batches_in_flight_are_limited);
     tcase_add_test(tcase, batch_that_cannot_be_sent_returns_to_the_front);
-    tcase_add_loop_test(tcase, only_writes_that_the_leader_cannot_read_are_rejected, 0, 2);
     tcase_add_test(tcase, each_write_gets_its_own_result);
     tcase_add_test(tcase, write_that_was_not_appended_is_retried_first_after_a_delay);
     tcase_add_test(tcase, batch_that_never_arrived_is_retried);

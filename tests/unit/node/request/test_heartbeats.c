@@ -1,5 +1,4 @@
 /* Modelled processes send heartbeats through an unreliable network to the real leader logic, state machine and planner. */
-#include "base/feature_levels.h"
 #include "base/log.h"
 #include "base/prng.h"
 #include "node/common/command_frame.h"
@@ -7,6 +6,7 @@
 #include "node/request/heartbeats.h"
 #include "statemachine/apps/heartbeat.h"
 #include "statemachine/growth.h"
+#include "statemachine/levels.h"
 #include "unit/apps/rollout_fixture.h"
 
 enum { PROCESSES = 8, SLOTS = 2, SENT_MAX = 4096 };

@@ -237,16 +237,23 @@ END_TEST
 /* An update with strict ACL checks has to wait for the entry that raises the feature level. */
 START_TEST(update_that_is_not_admitted_yet_is_retried)
 {
-    struct rk_buf frame = guarded(warning(), true);
-    struct sm_command command;
-
-    command_frame_decode(&frame, &command);
-    command.guarded.is_strict = true;
-    command_frame_replace(&frame, &command);
     const raft_index last = last_index();
-    const struct client_request *request = execute(frame);
+
+    context->awaits_history = true;
+    const struct client_request *request = submit(warning());
+    for (uint32_t i = 0; i < 3; i++) {
+        turn();
+        replicate();
+    }
+    ck_assert_int_eq(status_of(request), PENDING);
+    context->awaits_history = false;
+    fixture_advance(NODE_RETRY_MS);
+    for (uint32_t i = 0; i < 3; i++) {
+        turn();
+        replicate();
+    }
     ck_assert(request->result.accepted);
-    ck_assert_uint_eq(request->result.index, last + 2);
+    ck_assert_uint_eq(request->result.index, last + 1);
 }
 END_TEST
 

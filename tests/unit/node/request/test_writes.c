@@ -1,5 +1,4 @@
 /* The queue of local clients' writes: limits, batching, retries and timeouts. */
-#include "base/feature_levels.h"
 #include "unit/node/request/write_fixture.h"
 
 #include "support/run.h"
@@ -82,12 +81,13 @@ END_TEST
 START_TEST(write_that_is_not_admitted_yet_is_retried_after_a_delay)
 {
     lead();
-    const struct client_request *request = submit(guarded(put_frame(SMALL), true));
+    const struct client_request *request = submit(put_frame(SMALL));
+    context->awaits_history = true;
     turn();
-    replicate();
+    context->awaits_history = false;
     ck_assert_uint_eq(writes_deadline_ms(writes), context->now_ms + NODE_RETRY_MS);
     turn();
-    ck_assert_uint_eq(last_index(), 2);
+    ck_assert_uint_eq(last_index(), 1);
     ck_assert_int_eq(status_of(request), PENDING);
     fixture_advance(NODE_RETRY_MS);
     turn();
@@ -98,13 +98,12 @@ END_TEST
 
 START_TEST(rejected_write_gets_the_status_and_the_reason)
 {
-    fixture.others_level = RK_FEATURE_LEVEL_FIRST;
     lead();
-    const struct client_request *request = execute(guarded(put_frame(SMALL), true));
-    ck_assert_int_eq(request->status, RK_BEHIND);
-    ck_assert_ptr_nonnull(
-        memmem(request->result.body.data, request->result.body.size, "too old", 7));
     fill_state();
+    const struct client_request *request = execute(put_frame(LARGE_SIZE / 2));
+    ck_assert_int_eq(request->status, RK_QUOTA);
+    ck_assert_ptr_nonnull(
+        memmem(request->result.body.data, request->result.body.size, "max-state-size", 14));
 }
 END_TEST
 

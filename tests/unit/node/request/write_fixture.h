@@ -5,9 +5,7 @@
 #include <check.h>
 #include <string.h>
 
-#include "base/feature_levels.h"
 #include "node/common/command_frame.h"
-#include "statemachine/feature.h"
 #include "unit/node/node_fixture.h"
 
 enum {
@@ -39,7 +37,6 @@ static struct node_writes *writes;
 static inline void write_fixture_open(void)
 {
     fixture_open();
-    fixture.others_level = RK_FEATURE_LEVEL_MAX;
     context = &fixture.node->context;
     writes = &fixture.node->writes;
     memset(&clients, 0, sizeof(clients));

@@ -1,4 +1,5 @@
 /* Tests of snapshot/restore.c: the node that drives a restore, and the leader that admits its writes. */
+#include "base/feature_levels.h"
 #include "base/frame.h"
 #include "base/le.h"
 #include "node/common/command_frame.h"
@@ -16,20 +17,10 @@ struct restore_client {
 static struct restore_client client;
 static struct client_list *parts; /* the submitted writes, which the test completes */
 
-static void apply_feature_level(uint32_t level)
-{
-    const struct sm_command command = {.type = SM_COMMAND_FEATURE_LEVEL,
-                                       .feature_level.level = level};
-
-    (void)sm_do(context->sm, 2, &command);
-}
-
 static void setup(void)
 {
     open_node();
-    fixture.others_level = 2;
     fixture_lead();
-    apply_feature_level(2);
     parts = &fixture.node->writes.waiting;
 }
 
@@ -143,7 +134,7 @@ START_TEST(each_group_of_records_is_sent_after_the_previous_one_is_applied)
 {
     begin_verified();
     const struct sm_command first = first_part();
-    ck_assert_int_eq(first.type, SM_COMMAND_RESTORE_BEGIN);
+    ck_assert_int_eq(first.type, SM_COMMAND_RESTORE_BEGIN_N);
     ck_assert(first.restore.number == RECORDS && first.restore.digest == DIGEST);
     restore_turn(&snaps->restore);
     ck_assert_uint_eq(snap_jobs(SNAP_RECORDS), 0);
@@ -169,12 +160,13 @@ START_TEST(each_group_of_records_is_sent_after_the_previous_one_is_applied)
 }
 END_TEST
 
-/* A member that does not support services then rejects the first write instead of a later record. */
-START_TEST(backup_with_services_has_its_own_begin_command)
+START_TEST(backup_above_the_level_of_the_cluster_is_not_sent)
 {
-    begin()->summary.has_registry = true;
+    fixture_set_level(RK_FEATURE_LEVEL_MIN);
+    begin()->summary.feature_level = RK_FEATURE_LEVEL_MAX;
     finish_snap_job(SNAP_CHECK, RK_OK);
-    ck_assert_int_eq(first_part().type, SM_COMMAND_RESTORE_BEGIN_REGISTRY);
+    expect_finished(RK_BEHIND);
+    ck_assert_ptr_nonnull(strstr(client.restore.why, "feature-level-max"));
 }
 END_TEST
 
@@ -346,7 +338,7 @@ TEST_SUITE(restore)
 {
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, each_group_of_records_is_sent_after_the_previous_one_is_applied);
-    tcase_add_test(tcase, backup_with_services_has_its_own_begin_command);
+    tcase_add_test(tcase, backup_above_the_level_of_the_cluster_is_not_sent);
     tcase_add_test(tcase, corrupt_backup_is_not_sent);
     tcase_add_test(tcase, request_without_a_spool_file_fails);
     tcase_add_test(tcase, concurrent_restore_is_rejected);

@@ -1,6 +1,5 @@
 /* ACL commands: their encoding, and authorization of a write at its position in the log. */
 #include "base/le.h"
-#include "statemachine/feature.h"
 #include "statemachine/sm.h"
 #include "support/run.h"
 
@@ -55,7 +54,6 @@ START_TEST(commands_keep_their_bytes_and_need_all_of_them)
     struct rk_buf again;
 
     ck_assert_int_eq(sm_command_decode(bytes, &command), RK_OK);
-    ck_assert_uint_eq(feature_level_of_command(bytes), 4);
     rk_buf_init(&again, RK_COMMAND_SIZE_MAX);
     sm_command_encode(&command, &again);
     ck_assert_int_eq(omap_bytes_compare(rk_buf_bytes(&again), bytes), 0);
@@ -81,7 +79,6 @@ START_TEST(commands_of_level_5_keep_their_bytes)
     struct rk_buf again;
 
     ck_assert_int_eq(sm_command_decode(bytes, &command), RK_OK);
-    ck_assert_uint_eq(feature_level_of_command(bytes), 5);
     rk_buf_init(&again, RK_COMMAND_SIZE_MAX);
     sm_command_encode(&command, &again);
     ck_assert_int_eq(omap_bytes_compare(rk_buf_bytes(&again), bytes), 0);

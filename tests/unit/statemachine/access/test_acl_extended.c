@@ -1,7 +1,6 @@
 /* The ACL commands of feature level 6: their bytes, and their effect on auth methods and tokens. */
 #include "acl/rights.h"
 #include "base/le.h"
-#include "statemachine/feature.h"
 #include "statemachine/sm.h"
 #include "support/run.h"
 
@@ -88,17 +87,15 @@ static void teardown(void)
     sm_free(sm);
 }
 
-START_TEST(commands_keep_their_bytes_and_only_a_basic_one_falls_back)
+START_TEST(commands_keep_their_bytes)
 {
     struct sm_command command;
     struct rk_buf again;
 
     ck_assert_int_eq(sm_command_decode(golden[_i], &command), RK_OK);
-    ck_assert_uint_eq(feature_level_of_command(golden[_i]), 6);
     rk_buf_init(&again, RK_COMMAND_SIZE_MAX);
     sm_command_encode(&command, &again);
     ck_assert_int_eq(omap_bytes_compare(rk_buf_bytes(&again), golden[_i]), 0);
-    ck_assert(feature_command_downgrade(again.data, (uint32_t)again.size, 5) == (_i == PUT_BASIC));
     ck_assert_int_eq(sm_command_decode(rk_buf_bytes(&again), &command), RK_OK);
     rk_buf_done(&again);
 }
@@ -156,8 +153,7 @@ END_TEST
 TEST_SUITE(acl_extended)
 {
     tcase_add_checked_fixture(tcase, setup, teardown);
-    tcase_add_loop_test(tcase, commands_keep_their_bytes_and_only_a_basic_one_falls_back, 0,
-                        GOLDEN_COUNT);
+    tcase_add_loop_test(tcase, commands_keep_their_bytes, 0, GOLDEN_COUNT);
     tcase_add_loop_test(tcase, invalid_commands_are_rejected, 0,
                         sizeof(invalid) / sizeof(invalid[0]));
     tcase_add_test(tcase, deleting_a_method_deletes_its_rules_and_invalidates_its_tokens);

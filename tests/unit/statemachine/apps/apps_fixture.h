@@ -3,10 +3,10 @@
 #define RK_TESTS_UNIT_STATEMACHINE_APPS_APPS_FIXTURE_H
 
 #include "base/equal.h"
-#include "base/feature_levels.h"
 #include "omap/omap.h"
 #include "statemachine/apps/invariants.h"
 #include "statemachine/apps/plan.h"
+#include "statemachine/levels.h"
 #include "support/registrations.h"
 #include "unit/statemachine/versions/versions_fixture.h"
 

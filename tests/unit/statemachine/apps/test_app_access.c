@@ -1,7 +1,6 @@
 /* The ACL rules of apps, and the permissions that their commands need. */
 #include "apps_fixture.h"
 #include "statemachine/access/authorize.h"
-#include "statemachine/feature.h"
 #include "support/run.h"
 
 static struct rk_buf rules;
@@ -89,24 +88,6 @@ START_TEST(global_management_acts_as_a_write_rule_for_all_apps)
 }
 END_TEST
 
-START_TEST(only_a_policy_with_app_rules_needs_level_9)
-{
-    static const enum sm_command_type types[] = {SM_COMMAND_ACL_SET, SM_COMMAND_ACL_PUT_BASIC,
-                                                 SM_COMMAND_ACL_PUT};
-    const bool has_rule = _i % 2 == 1;
-    struct sm_command command = policy_command(
-        acl_management_id, "p",
-        has_rule ? "acl = \"read\" app \"a\" { policy = \"deny\" }" : "peering = \"read\"");
-
-    command.type = types[_i / 2];
-    sm_command_encode(&(struct sm_command){.type = SM_COMMAND_GUARDED}, &text);
-    sm_command_encode(&command, &text);
-    ck_assert((feature_level_of_command(rk_buf_bytes(&text)) == 9) == has_rule);
-    (void)feature_command_downgrade(text.data, (uint32_t)text.size, 4);
-    ck_assert((feature_level_of_command(rk_buf_bytes(&text)) == 9) == has_rule);
-}
-END_TEST
-
 #define APP_WRITE "app \"a\" { policy = \"write\" } "
 #define KEYS_READ "key_prefix \"f/\" { policy = \"read\" } key \"k.json\" { policy = \"read\" } "
 
@@ -170,7 +151,6 @@ TEST_SUITE(app_access)
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_loop_test(tcase, app_rules_are_named_in_both_syntaxes, 0, 2);
     tcase_add_loop_test(tcase, global_management_acts_as_a_write_rule_for_all_apps, 0, 2);
-    tcase_add_loop_test(tcase, only_a_policy_with_app_rules_needs_level_9, 0, 6);
     tcase_add_loop_test(tcase, commands_need_their_permissions, 0,
                         sizeof(cases) / sizeof(cases[0]));
 }

@@ -3,7 +3,6 @@
 #include "statemachine/access/subjects.h"
 #include "statemachine/apps/rows.h"
 #include "statemachine/apps/store.h"
-#include "statemachine/feature.h"
 #include "support/run.h"
 
 START_TEST(names_are_paths_of_plain_segments)
@@ -190,7 +189,6 @@ START_TEST(commands_keep_their_bytes_and_are_shown)
     rk_buf_init(&bytes, RK_COMMAND_SIZE_MAX);
     rk_buf_init(&text, RK_COMMAND_SIZE_MAX);
     ck_encoded(&command, golden[_i].hex, &bytes);
-    ck_assert_uint_eq(feature_level_of_command(rk_buf_bytes(&bytes)), _i < KINDS_COUNT ? 9 : 10);
     sm_subjects_append(rk_buf_bytes(&bytes), &text);
     ck_assert_str_eq((const char *)text.data, golden[_i].audited);
     rk_buf_reset(&text);

@@ -1,8 +1,6 @@
 /* The table of policy fields, and the encoding of tagged fields. */
 #include "base/equal.h"
-#include "base/feature_levels.h"
 #include "statemachine/apps/apps.h"
-#include "statemachine/feature.h"
 #include "support/run.h"
 
 #define BYTES(text)                               \
@@ -19,22 +17,21 @@ struct sample {
 };
 
 static const struct sm_policy_field fields[] = {
-    {"Fixed", "", offsetof(struct sample, fixed_ms), SM_POLICY_DURATION, 0, 9, 7, 0, 9},
-    {"Count", "", offsetof(struct sample, count), SM_POLICY_COUNT, 1, 10, 2, 1, 6},
-    {"Margin", "", offsetof(struct sample, margin), SM_POLICY_PERCENT, 2, 11, 50, 0, 300},
-    {"Share", "", offsetof(struct sample, share), SM_POLICY_AMOUNT, 3, 10, 5, 0, 1000},
+    {"Fixed", "", offsetof(struct sample, fixed_ms), SM_POLICY_DURATION, 0, 7, 0, 9},
+    {"Count", "", offsetof(struct sample, count), SM_POLICY_COUNT, 1, 2, 1, 6},
+    {"Margin", "", offsetof(struct sample, margin), SM_POLICY_PERCENT, 2, 50, 0, 300},
+    {"Share", "", offsetof(struct sample, share), SM_POLICY_AMOUNT, 3, 5, 0, 1000},
     {.name = NULL},
 };
 
 static const struct {
     struct sample sample;
-    uint32_t level;
     struct rk_bytes bytes;
 } valid[] = {
-    {{7, 2, 50, {SM_APP_PERCENT, 5}}, 9, BYTES(FIXED)},
-    {{7, 6, 50, {SM_APP_PERCENT, 5}}, 10, BYTES(FIXED "\1\6\0\0\0")},
-    {{7, 2, 50, {SM_APP_INSTANCES, 5}}, 10, BYTES(FIXED "\3\0\5\0\0\0")},
-    {{7, 1, 256, {SM_APP_PERCENT, 0}}, 11, BYTES(FIXED "\1\1\0\0\0\2\0\1\0\0\3\1\0\0\0\0")},
+    {{7, 2, 50, {SM_APP_PERCENT, 5}}, BYTES(FIXED)},
+    {{7, 6, 50, {SM_APP_PERCENT, 5}}, BYTES(FIXED "\1\6\0\0\0")},
+    {{7, 2, 50, {SM_APP_INSTANCES, 5}}, BYTES(FIXED "\3\0\5\0\0\0")},
+    {{7, 1, 256, {SM_APP_PERCENT, 0}}, BYTES(FIXED "\1\1\0\0\0\2\0\1\0\0\3\1\0\0\0\0")},
 };
 
 static void expect_encoding(const struct sm_policy_field *table, const void *policy,
@@ -57,7 +54,6 @@ START_TEST(tail_holds_only_values_that_differ_from_their_defaults)
     sm_policy_fields_read(fields, &decoded, &in);
     ck_assert_int_eq(rk_read_end(&in), RK_OK);
     ck_assert_mem_eq(&decoded, &valid[_i].sample, sizeof(decoded));
-    ck_assert_uint_eq(sm_policy_fields_level(fields, &decoded), valid[_i].level);
 }
 END_TEST
 
@@ -103,59 +99,14 @@ START_TEST(default_policy_has_the_bytes_of_level_9)
 }
 END_TEST
 
-START_TEST(later_rows_have_consecutive_tags_and_later_levels)
+START_TEST(later_rows_have_consecutive_tags)
 {
     uint32_t last_tag = 0;
 
     for (const struct sm_policy_field *field = sm_policy_fields; field->name != NULL; field++) {
-        last_tag += field->level > SM_APPS_LEVEL;
+        last_tag += field - sm_policy_fields >= 4; /* the first rows are encoded by position */
         ck_assert_uint_eq(field->tag, last_tag);
-        ck_assert((field->tag > 0) == (field->level > SM_APPS_LEVEL));
-        ck_assert_uint_le(field->level, RK_FEATURE_LEVEL_MAX);
         ck_assert_uint_lt(field->max, UINT32_MAX); /* larger values saturate */
-    }
-}
-END_TEST
-
-static void expect_level(const struct sm_app_definition *definition, uint32_t level)
-{
-    struct rk_buf record;
-    struct rk_buf set;
-    struct rk_buf once;
-
-    rk_buf_init(&record, RK_COMMAND_SIZE_MAX);
-    rk_buf_init(&set, RK_COMMAND_SIZE_MAX);
-    rk_buf_init(&once, RK_COMMAND_SIZE_MAX);
-    sm_app_definition_encode(definition, &record);
-    const struct sm_command inner = {
-        .type = SM_COMMAND_APP_SET,
-        .app_set = {.name = BYTES("a"), .record = rk_buf_bytes(&record)}};
-    sm_command_encode(&inner, &set);
-    const struct sm_command outer = {
-        .type = SM_COMMAND_ONCE,
-        .once = {.token = BYTES("t"), .window_ms = 1, .command = rk_buf_bytes(&set)}};
-    sm_command_encode(&outer, &once);
-    ck_assert_uint_eq(feature_level_of_command(rk_buf_bytes(&set)), level);
-    ck_assert_uint_eq(feature_level_of_command(rk_buf_bytes(&once)), level);
-    rk_buf_done(&record);
-    rk_buf_done(&set);
-    rk_buf_done(&once);
-}
-
-START_TEST(command_needs_the_level_of_each_field_that_it_sets)
-{
-    struct sm_app_definition definition = {.service = BYTES("web"),
-                                           .layers = {1, {{.name = BYTES("a/")}}}};
-
-    for (const struct sm_policy_field *field = sm_policy_fields; field->name != NULL; field++) {
-        definition.policy = sm_app_policy_default();
-        definition.policy.steps =
-            (struct sm_app_steps){.count = 1, .items = {{SM_APP_PERCENT, 100}}};
-        expect_level(&definition, SM_APPS_LEVEL);
-        struct sm_app_amount value = sm_policy_get(field, &definition.policy);
-        value.value = field->min + (value.value == field->min);
-        ck_assert(sm_policy_set(field, &definition.policy, value));
-        expect_level(&definition, field->level);
     }
 }
 END_TEST
@@ -169,6 +120,5 @@ TEST_SUITE(app_policy)
     tcase_add_loop_test(tcase, counts_and_percentages_accept_only_their_own_unit, 0,
                         SM_APP_PAUSE + 1);
     tcase_add_test(tcase, default_policy_has_the_bytes_of_level_9);
-    tcase_add_test(tcase, later_rows_have_consecutive_tags_and_later_levels);
-    tcase_add_test(tcase, command_needs_the_level_of_each_field_that_it_sets);
+    tcase_add_test(tcase, later_rows_have_consecutive_tags);
 }

@@ -1,8 +1,7 @@
 /* A reporting instance: the order of its reports and TTL updates, and its protection from displacement. */
 #include "apps_fixture.h"
-#include "base/feature_levels.h"
 #include "registry/check.h"
-#include "statemachine/feature.h"
+#include "statemachine/levels.h"
 #include "support/run.h"
 
 static void level_raise(void)
@@ -58,13 +57,6 @@ static int status_of(const char *id)
                : 0;
 }
 
-static uint32_t level_of(struct sm_command command)
-{
-    rk_buf_reset(&scratch);
-    sm_command_encode(&command, &scratch);
-    return feature_level_of_command(rk_buf_bytes(&scratch));
-}
-
 START_TEST(late_commands_are_rejected_also_after_a_snapshot)
 {
     level_raise();
@@ -83,15 +75,6 @@ START_TEST(late_commands_are_rejected_also_after_a_snapshot)
     ck_assert_int_eq(apply(update("j", "down", 2)), SM_DONE);
     ck_assert_int_eq(apply(update("i", "down", 0)), SM_DONE);
     ck_assert_int_eq(status_of("i"), REGISTRY_CRITICAL);
-}
-END_TEST
-
-START_TEST(only_numbered_commands_need_level_10)
-{
-    ck_assert_uint_eq(level_of(update("i", "", 0)), 4);
-    ck_assert_uint_eq(level_of(update("i", "", 1)), 10);
-    ck_assert_uint_eq(level_of(numbered_report("i", 1, 0)), 9);
-    ck_assert_uint_eq(level_of(numbered_report("i", 1, 1)), 10);
 }
 END_TEST
 
@@ -120,6 +103,5 @@ TEST_SUITE(app_presence)
 {
     tcase_add_checked_fixture(tcase, apps_open, apps_close);
     tcase_add_test(tcase, late_commands_are_rejected_also_after_a_snapshot);
-    tcase_add_test(tcase, only_numbered_commands_need_level_10);
     tcase_add_loop_test(tcase, level_10_displaces_no_instance_before_its_ttl_expires, 0, 2);
 }

@@ -1,7 +1,7 @@
 /* Apps in the state machine: staleness, versions, reports, `kv forget`, blocking queries and restores. */
 #include "apps_fixture.h"
-#include "base/feature_levels.h"
 #include "statemachine/growth.h"
+#include "statemachine/levels.h"
 #include "statemachine/size.h"
 #include "statemachine/watch/watch.h"
 #include "support/run.h"

@@ -7,7 +7,6 @@
 #include "base/heap.h"
 #include "base/le.h"
 #include "statemachine/command.h"
-#include "statemachine/feature.h"
 #include "support/run.h"
 #include "support/sm_commands.h"
 
@@ -350,7 +349,6 @@ START_TEST(rename_is_encoded_as_in_version_1)
         .rename = {.key = bytes_of("ab"), .new_key = bytes_of("c"), .has_cas = true, .cas = 258}};
     sm_command_encode(&command, &buf);
     check_hex("1601010002000000010000000201000000000000616263");
-    ck_assert_uint_eq(feature_level_of_command(rk_buf_bytes(&buf)), 3);
     memset(&command, 0xee, sizeof(command));
     ck_assert_int_eq(decode(&command), RK_OK);
     check_bytes(command.rename.key, "ab");
@@ -368,7 +366,6 @@ START_TEST(ttl_clock_is_encoded_as_in_version_1)
     struct sm_command command = {.type = SM_COMMAND_TTL_CLOCK, .ttl_clock_ms = 258};
     sm_command_encode(&command, &buf);
     check_hex("320100000201000000000000");
-    ck_assert_uint_eq(feature_level_of_command(rk_buf_bytes(&buf)), 5);
     memset(&command, 0xee, sizeof(command));
     ck_assert_int_eq(decode(&command), RK_OK);
     ck_assert_uint_eq(command.ttl_clock_ms, 258);

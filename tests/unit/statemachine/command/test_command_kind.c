@@ -1,5 +1,4 @@
 /* Every type of command has a complete description. */
-#include "base/feature_levels.h"
 #include "statemachine/command_kind.h"
 
 #include "statemachine/apps/apps.h"
@@ -19,7 +18,6 @@ START_TEST(no_member_is_missing)
         const struct sm_command_kind *kind = sm_command_kind(type);
         RK_ASSERT(kind != NULL);
         EXPECT_SET(name, true);
-        EXPECT_SET(feature_level, true);
         EXPECT_SET(encode, true);
         EXPECT_SET(decode, true);
         EXPECT_SET(apply, true);
@@ -32,10 +30,6 @@ START_TEST(no_member_is_missing)
         if (kind->keys > SM_KEYS_UNTOUCHED) {
             EXPECT_SET(cause, true);
         }
-        ck_assert_uint_le(kind->feature_level, RK_FEATURE_LEVEL_MAX);
-        /* feature_fall_back() relies on this. */
-        ck_assert(kind->fallback == 0 || kind->feature_level <= SM_EVIDENCE_LEVEL ||
-                  type == SM_COMMAND_REGISTER_KEPT);
     }
 }
 END_TEST

@@ -1,7 +1,7 @@
 /* The key history: whose versions are evicted when it is full. */
 #include <stdio.h>
 
-#include "base/feature_levels.h"
+#include "statemachine/levels.h"
 #include "support/run.h"
 #include "versions_fixture.h"
 

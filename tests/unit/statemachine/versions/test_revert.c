@@ -2,8 +2,8 @@
  * three keys, so that the deciding key is the first, the middle and the last one. */
 #include <stdio.h>
 
-#include "base/feature_levels.h"
 #include "statemachine/growth.h"
+#include "statemachine/levels.h"
 #include "support/run.h"
 #include "versions_fixture.h"
 

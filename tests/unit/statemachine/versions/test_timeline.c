@@ -1,5 +1,5 @@
 /* The times of the key history when the leader's clock is wrong. */
-#include "base/feature_levels.h"
+#include "statemachine/levels.h"
 #include "statemachine/versions/timeline.h"
 
 #include "support/run.h"

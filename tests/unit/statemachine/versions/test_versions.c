@@ -2,9 +2,7 @@
 #include <stdio.h>
 
 #include "base/equal.h"
-#include "base/feature_levels.h"
 #include "base/heap.h"
-#include "statemachine/feature.h"
 #include "statemachine/growth.h"
 #include "support/run.h"
 #include "versions_fixture.h"
@@ -535,7 +533,6 @@ static enum rk_status decode_wrapped(enum sm_command_type outer, enum sm_command
     sm_command_encode(command, &buf);
     const enum rk_status status = sm_command_decode(rk_buf_bytes(&buf), &decoded);
     if (status == RK_OK) {
-        ck_assert_uint_eq(feature_level_of_command(rk_buf_bytes(&buf)), SM_VERSIONS_LEVEL);
         ck_assert_uint_eq(*sm_command_unguarded(rk_buf_bytes(&buf)).data, command->type);
         ck_assert(sm_command_shows_tokens(rk_buf_bytes(&buf)));
     }

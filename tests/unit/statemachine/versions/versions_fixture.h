@@ -2,9 +2,9 @@
 #ifndef RK_TESTS_UNIT_STATEMACHINE_VERSIONS_VERSIONS_FIXTURE_H
 #define RK_TESTS_UNIT_STATEMACHINE_VERSIONS_VERSIONS_FIXTURE_H
 
-#include "base/feature_levels.h"
 #include "statemachine/image/image.h"
 #include "statemachine/image/restore.h"
+#include "statemachine/levels.h"
 #include "statemachine/versions/revert.h"
 #include "support/sm_commands.h"
 

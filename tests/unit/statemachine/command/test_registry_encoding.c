@@ -1,7 +1,6 @@
-/* The registry's commands of feature levels 5 and 6: their encoding, and the fallback to older types. */
+/* The registry's commands of feature levels 5 and 6 keep their encoding. */
 #include <stdio.h>
 
-#include "statemachine/feature.h"
 #include "support/registrations.h"
 #include "support/run.h"
 #include "support/sm_commands.h"
@@ -30,12 +29,10 @@ START_TEST(commands_of_level_5_are_encoded_as_in_version_1)
                "29010300020000006e31040000000101006801000000610b000000"
                "010300776562030200020101000000630c000000010100630201000105010061",
                &buf);
-    ck_assert_uint_eq(feature_level_of_command(rk_buf_bytes(&buf)), 5);
     command = deregister_command("n1", "a");
     command.type = SM_COMMAND_DEREGISTER_IF;
     command.deregister.notes = bytes_of("r");
     ck_encoded(&command, "2a01010001000000020000006e310100000061000000000100000072", &buf);
-    ck_assert_uint_eq(feature_level_of_command(rk_buf_bytes(&buf)), 5);
     command =
         (struct sm_command){.type = SM_COMMAND_SESSION_CREATE_REMOTE,
                             .session.record = {.node = bytes_of("n1"), .host = bytes_of("h")}};
@@ -44,11 +41,10 @@ START_TEST(commands_of_level_5_are_encoded_as_in_version_1)
                "0200000000000000000000000000000000000000" /* fixed part of the record */
                "0000000002006e31010068000000000000",
                &buf);
-    ck_assert_uint_eq(feature_level_of_command(rk_buf_bytes(&buf)), 5);
 }
 END_TEST
 
-START_TEST(commands_of_level_6_are_encoded_like_their_fallbacks)
+START_TEST(commands_of_level_6_keep_their_encoding)
 {
     struct sm_command command = register_command(&parts, "n1", "a", "web");
 
@@ -57,45 +53,16 @@ START_TEST(commands_of_level_6_are_encoded_like_their_fallbacks)
                "3e010300020000006e31040000000101006801000000610b000000"
                "010300776562030200020101000000630c000000010100630201000105010061",
                &buf);
-    ck_assert_uint_eq(feature_level_of_command(rk_buf_bytes(&buf)), 6);
-    ck_assert(feature_command_downgrade(buf.data, (uint32_t)buf.size, 5));
-    ck_assert_uint_eq(buf.data[0], SM_COMMAND_REGISTER_DISPLACING);
     command = deregister_command("n1", "a");
     command.type = SM_COMMAND_CATALOG_DEREGISTER;
     ck_encoded(&command, "3f01010001000000020000006e31010000006100000000", &buf);
-    ck_assert(feature_command_downgrade(buf.data, (uint32_t)buf.size, 5));
-    ck_assert_uint_eq(buf.data[0], SM_COMMAND_DEREGISTER);
     ck_encoded(&(struct sm_command){.type = SM_COMMAND_TXN_NODES}, "4001000000000000", &buf);
-    ck_assert(feature_command_downgrade(buf.data, (uint32_t)buf.size, 5));
-    ck_assert_uint_eq(buf.data[0], SM_COMMAND_TXN_REGISTRY);
 }
 END_TEST
 
-START_TEST(wrapped_registration_is_downgraded_for_older_members)
-{
-    struct sm_command command = register_command(&parts, "n1", "a", "web");
-    struct rk_buf inner;
-
-    command.type = SM_COMMAND_REGISTER_DISPLACING;
-    rk_buf_init(&inner, RK_COMMAND_SIZE_MAX);
-    sm_command_encode(&command, &inner);
-    sm_command_encode(&(struct sm_command){.type = SM_COMMAND_GUARDED}, &buf);
-    command = (struct sm_command){
-        .type = SM_COMMAND_ONCE,
-        .once = {.token = bytes_of("t"), .window_ms = 1, .command = rk_buf_bytes(&inner)}};
-    sm_command_encode(&command, &buf);
-    ck_assert(!feature_command_downgrade(buf.data, (uint32_t)buf.size, 5));
-    ck_assert(feature_command_downgrade(buf.data, (uint32_t)buf.size, 4));
-    ck_assert_uint_eq(feature_level_of_command(rk_buf_bytes(&buf)), 4);
-    ck_assert_int_eq(sm_command_decode(rk_buf_bytes(&buf), &command), RK_OK);
-    rk_buf_done(&inner);
-}
-END_TEST
-
-TEST_SUITE(command_fallback)
+TEST_SUITE(registry_encoding)
 {
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, commands_of_level_5_are_encoded_as_in_version_1);
-    tcase_add_test(tcase, commands_of_level_6_are_encoded_like_their_fallbacks);
-    tcase_add_test(tcase, wrapped_registration_is_downgraded_for_older_members);
+    tcase_add_test(tcase, commands_of_level_6_keep_their_encoding);
 }
