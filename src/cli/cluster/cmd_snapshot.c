@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "backup/backup_file.h"
-#include "base/net/http_status.h"
 #include "base/text/json_write.h"
 #include "cli/backup_check.h"
 #include "cli/call.h"
@@ -13,11 +12,9 @@
 #include "cli/cluster/restore_upload.h"
 #include "cli/confirm.h"
 #include "cli/defaults.h"
-#include "cli/input.h"
 #include "cli/loopback_hosts.h"
 #include "cli/output.h"
 #include "cli/progress.h"
-#include "cli/settings_text.h"
 #include "cli/terminal.h"
 
 enum { REPORT_SIZE_MAX = 64 * 1024 };
@@ -276,33 +273,6 @@ static bool is_confirmed(const struct cli *cli, const struct args *args, struct 
     return confirm_ask(cli, args, "Replace all data in the cluster? This cannot be reverted.");
 }
 
-/* The token that `raftkv cluster` created for this machine's backups may be newer than the restored ones. */
-static void backup_token_check(struct cli *cli, const struct args *args)
-{
-    char path[PATH_MAX];
-    char secret[CREDENTIALS_TOKEN_SIZE];
-    struct rk_buf text;
-
-    rk_buf_init(&text, SETTINGS_TEXT_SIZE_MAX);
-    if (defaults_find_file(args->addr, "backup.env", path) && input_try_text(path, &text) &&
-        settings_text_get(rk_buf_bytes(&text), "RAFTKV_TOKEN", secret, sizeof(secret)) &&
-        credentials_is_token(output_text(secret))) {
-        const struct credentials own = cli->credentials;
-        credentials_set_token(&cli->credentials, secret);
-        struct call call = call_begin(cli, "GET", "/v1/acl/token/self", NULL);
-        if (!call_send(&call) && call.response.status == HTTP_STATUS_FORBIDDEN) {
-            cli_note(cli,
-                     "warning: the token in %s is no longer valid, so scheduled backups will fail. "
-                     "To create a new one, repeat `raftkv cluster init` with this member's name "
-                     "and address",
-                     path);
-        }
-        call_done(&call);
-        cli->credentials = own;
-    }
-    rk_buf_done(&text);
-}
-
 /* The preview needs the cluster's keys, which a member has beside its client.env. */
 static void own_keys_load(const struct args *args)
 {
@@ -334,7 +304,6 @@ enum cli_exit cmd_snapshot_restore(struct cli *cli, const struct args *args)
                restore_upload(cli, args, &disk, &summary)) {
         loopback_hosts_warn(cli);
         report(cli, args, ": restored: ", &summary);
-        backup_token_check(cli, args);
         result = CLI_DONE;
     }
     backup_disk_close(&disk);

@@ -1,4 +1,4 @@
-/* backups.h -- sets up the backups of a member that has the private folder.
+/* backups.h -- configures the directory in which a member stores its backups.
  *
  * Thread: the main one. */
 #ifndef RK_CLI_SETUP_BACKUPS_H
@@ -6,14 +6,12 @@
 
 #include "cli/setup/site.h"
 
-/* Says where the node stores its backups, and gives an existing backup timer a valid token. Requests must already
- * carry the management token. Prints an error if it returns false. */
-bool backups_set_up(struct site *site, const char *node_name);
+/* Prints where the node stores its backups, if it takes any. */
+void backups_describe(const struct site *site);
 
 /* Returns the backup-dir of a new member. */
 struct path backups_directory(const struct site *site);
-/* Adds it to a raftkv.conf without that setting, as from 0.5.0. The restart is left to the operator, because it could cost
- * the quorum. */
+/* Adds it to a raftkv.conf without that setting. The restart is left to the operator, because it could cost the quorum. */
 bool backups_add_directory(const struct site *site);
 
 #endif

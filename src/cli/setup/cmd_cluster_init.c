@@ -404,11 +404,13 @@ static bool init_run(struct init *init, const struct args *args)
         return false;
     }
     member_files_address(site, init->address);
-    return requests_connect(site->cli, init->address, init->ca.text,
-                            init->own.fields[INVITATION_TOKEN]) &&
-           node_configure(init, args) && addresses_record(init) &&
-           backups_set_up(site, init->own.fields[INVITATION_NAME]) && backups_add_directory(site) &&
-           site_remove(site, marker.text);
+    if (!requests_connect(site->cli, init->address, init->ca.text,
+                          init->own.fields[INVITATION_TOKEN]) ||
+        !node_configure(init, args) || !addresses_record(init)) {
+        return false;
+    }
+    backups_describe(site);
+    return backups_add_directory(site) && site_remove(site, marker.text);
 }
 
 enum cli_exit cmd_cluster_init(struct cli *cli, const struct args *args)

@@ -229,10 +229,8 @@ static bool administration_set_up(struct join *join, const char *addresses)
         private_folder_read(site->cli, folder.text, "management.token", &secrets, INVITATION_TOKEN);
     if (is_done && member_files_trust(site, secrets.fields[INVITATION_CA])) {
         is_done = member_files_set_client(site, addresses,
-                                          path_join(folder.text, "management.token").text) &&
-                  requests_connect(site->cli, addresses, join->ca.text,
-                                   secrets.fields[INVITATION_TOKEN]) &&
-                  backups_set_up(site, join->invitation.fields[INVITATION_NAME]);
+                                          path_join(folder.text, "management.token").text);
+        backups_describe(site);
     }
     invitation_done(&secrets);
     return is_done;

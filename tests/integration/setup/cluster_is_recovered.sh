@@ -28,21 +28,16 @@ has_data() {
     [ "$(on m1 kv get k 2>/dev/null)" = v ]
 }
 
-backup_works() {
-    sh -ac '. ./m1/backup.env && raftkv snapshot save scheduled.rkb' >/dev/null 2>&1
-}
-
 has_join() {
     grep -q '^join = ' "$1/raftkv.conf" && ! grep -q '^initial-cluster' "$1/raftkv.conf"
 }
 
-mkdir m1 && touch m1/backup.env # the machine has a backup timer
 init --dns >/dev/null || fail "init"
 pipe 2
 echo 'max-connections = 777' >>m1/raftkv.conf
 on m1 kv put k v && on m1 snapshot save old.rkb >/dev/null || fail "no backup"
 on m1 snapshot restore old.rkb --dry-run >said || fail "the dry run said: $(<said)"
-on m1 snapshot restore old.rkb >said 2>&1 && ! grep backup.env said || fail "a restore that keeps the token"
+on m1 snapshot restore old.rkb >said 2>&1 || fail "the restore said: $(<said)"
 
 note "no new cluster beside a living member"
 machine_wipe m1
@@ -60,10 +55,8 @@ note "recovery from a backup"
 machine_wipe m2
 init >/dev/null || fail "a new cluster"
 grep -qx 'max-connections = 777' m1/raftkv.conf && has_join m1 || fail "raftkv.conf: $(<m1/raftkv.conf)"
-on m1 snapshot restore old.rkb >said 2>&1 && grep -q 'backup.env is no longer valid.*cluster init' said ||
-    fail "the restore said: $(<said)"
-! backup_works || fail "the warning is wrong"
-init >/dev/null && backup_works && has_data || fail "init after the restore"
+on m1 snapshot restore old.rkb >said 2>&1 || fail "the restore said: $(<said)"
+init >/dev/null && has_data || fail "init after the restore"
 pipe 2
 for i in 1 2; do
     on m1 acl token read --token-file m$i/dns.token >/dev/null || fail "n$i has no DNS token"

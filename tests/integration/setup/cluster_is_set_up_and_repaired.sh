@@ -5,16 +5,12 @@
 # shellcheck source-path=SCRIPTDIR source=machines.sh
 . "$(dirname "$0")/machines.sh"
 
-mkdir m1 elsewhere
-printf '%s\n' "BACKUP_DIR=$WORK/elsewhere" BACKUP_KEEP=14 >m1/backup.env
 umask 0 # the modes must not depend on it
 must cluster init "n1=$NET.1" --dir m1 --dns >init.out
 grep -q "Keep a copy of .*/m1/private" init.out || fail "no advice to copy the private folder"
 cp -a m1/private copy
 export CURL_CA_BUNDLE=$WORK/copy/ca.pem
 admin=$(<copy/management.token)
-sh -ac '. ./m1/backup.env && "$0"' "$TESTS_DIR/../deploy/raftkv-backup" >/dev/null || fail "backup.env does not work"
-compgen -G 'elsewhere/*.rkb' >/dev/null || fail "the operator's BACKUP_DIR was replaced"
 
 # The load has no token.
 http PUT "$(url 1)/v1/kv/load/x" -d x
@@ -52,7 +48,7 @@ note "secrets"
 for secret in "$admin" "$(sed -n 2p copy/ca-key.pem)"; do
     ! grep -rqF -- "$secret" invitation m[2-5] m1/{*.token,*.env,*.pem,*.conf} || fail "a secret has left the folder"
 done
-[ "$(stat -c %a invitation m1/private/* m1/backup.env m[12]/{node.pem,encryption.keys,dns.token} | sort -u)" = 600 ] &&
+[ "$(stat -c %a invitation m1/private/* m[12]/{node.pem,encryption.keys,dns.token} | sort -u)" = 600 ] &&
     [ "$(stat -c %a m1/private)" = 700 ] || fail "modes: $(ls -lR invitation m1 m2)"
 token=$(tail -n 1 invitation | jq -r .Token)
 as "$token" 403 GET 1 kv/other
@@ -92,7 +88,6 @@ raftkv cluster invite "n1=$NET.1" --private copy --addr "$NET.3" --timeout 1m | 
     fail "replacing n1"
 expect_voters m1 "n1 n2 n3 n4 n5"
 wait_for 15 "a backup" has_backup m1
-as "$(sed -n 's/^RAFTKV_TOKEN=//p' lost/backup.env)" 403 GET 2 snapshot
 writers_advance load 5
 
 note "a dead member moves to another address"

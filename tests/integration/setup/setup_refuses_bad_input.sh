@@ -18,7 +18,7 @@ single_node_start m1
 printf '%s\n' RAFTKV_TOKEN=only-copy BACKUP_KEEP=90 | tee own.env >m1/backup.env
 mkdir -m 755 m1/private
 must cluster init "n1=$NET.1" --dir m1 >/dev/null
-cmp own.env m1/backup.env.before-setup && grep -qx BACKUP_KEEP=90 m1/backup.env || fail "backup.env was not kept"
+cmp own.env m1/backup.env || fail "the settings of the backup timer have changed"
 [ "$(stat -c %a m1/private)" = 700 ] || fail "the private folder is open to other users"
 for app in ../shop shop/.hidden shop//prod "$(printf %0129d 0)"; do
     refused 'expected the name of an app' raftkv cluster invite --app "$app" --dir m1
