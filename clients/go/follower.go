@@ -36,8 +36,6 @@ type follower struct {
 	revert    revert
 	warning   string // of the last response
 
-	basicUntil time.Time // until then, heartbeats have only the counts that release 0.4.0 knows
-
 	failures  int // in a row
 	lastError string
 	logged    map[string]bool // the causes of those failures
@@ -177,10 +175,8 @@ func (f *follower) explain(err error, token string) error {
 	refusal := &StatusError{}
 	errors.As(err, &refusal)
 	switch {
-	case f.lacksRoute(refusal) && (!f.registers || strings.HasPrefix(refusal.header.Get("Content-Type"), "text/html")):
-		return fmt.Errorf("the response is not from RaftKV's API; check RAFTKV_ADDR and its path prefix: %w", err)
 	case f.lacksRoute(refusal):
-		return fmt.Errorf("RAFTKV_ADDR or its path prefix is wrong, or the cluster is too old for heartbeats: %w", err)
+		return fmt.Errorf("the response is not from RaftKV's API; check RAFTKV_ADDR and its path prefix: %w", err)
 	case refusal.Status == http.StatusBadRequest && strings.Contains(refusal.Body, "HTTPS server"):
 		return fmt.Errorf("%w (set RAFTKV_CA, and use an address without http://)", err)
 	case refusal.Status == http.StatusForbidden && token == "":

@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
-	"time"
 )
 
 type heartbeat struct {
@@ -18,19 +17,6 @@ type heartbeat struct {
 	Received              string
 	Traffic               *traffic `json:",omitempty"`
 	state
-}
-
-// A node of release 0.4.0 refuses the newer counts. They are left out for a while, after which it may have been upgraded.
-const basicPeriod = time.Minute
-
-type basicHeartbeat struct {
-	heartbeat
-	Traffic basicTraffic
-}
-
-type basicTraffic struct {
-	Requests, Errors uint64
-	Seconds          float64
 }
 
 type service struct {
@@ -75,25 +61,12 @@ func (f *follower) sendHeartbeat(ctx context.Context, token string, waits bool) 
 	if len(process) > 0 {
 		header.Set("X-Raftkv-Process", strings.Join(process, ", "))
 	}
-	send := func() error {
-		f.request.Sequence++
-		var body any = f.request
-		if counts := f.request.Traffic; counts != nil && time.Now().Before(f.basicUntil) {
-			body = basicHeartbeat{f.request, basicTraffic{counts.Requests, counts.Errors, counts.Seconds}}
+	f.request.Sequence++
+	response, err := f.cluster.send(ctx, request{http.MethodPut, target.String(), token, header, f.request}, &result)
+	if warning := response.Get("X-Raftkv-Warning"); err == nil && warning != f.warning {
+		if f.warning = warning; warning != "" {
+			f.instance.log(errors.New(warning))
 		}
-		response, err := f.cluster.send(ctx, request{http.MethodPut, target.String(), token, header, body}, &result)
-		if warning := response.Get("X-Raftkv-Warning"); err == nil && warning != f.warning {
-			if f.warning = warning; warning != "" {
-				f.instance.log(errors.New(warning))
-			}
-		}
-		return err
-	}
-	hasNewCounts := f.request.Traffic != nil && !time.Now().Before(f.basicUntil)
-	var refusal *StatusError
-	if err = send(); hasNewCounts && errors.As(err, &refusal) && refusal.Status == http.StatusBadRequest {
-		f.basicUntil = time.Now().Add(basicPeriod)
-		err = send()
 	}
 	if err == nil && result.Version != nil && !isVersion(*result.Version, result.Document) {
 		err = errors.New("the response has no valid document")

@@ -506,7 +506,7 @@ def test_library_beats_during_a_slow_callback(world: World) -> None:
     expect(subjects, "a b c", "passing 3")
 
 
-def test_library_waits_for_an_old_cluster_and_spares_a_foreign_file(world: World) -> None:
+def test_library_waits_at_a_wrong_path_and_spares_a_foreign_file(world: World) -> None:
     subjects = prepare(world, only_libraries=True)
     for it in subjects:
         (it.directory / "cache").write_text("precious")
@@ -514,7 +514,7 @@ def test_library_waits_for_an_old_cluster_and_spares_a_foreign_file(world: World
         it.relay.refusal = Response(404, b"", {})
         it.start()
     for it in subjects:
-        it.expect_log("too old")
+        it.expect_log("its path prefix")
         it.relay.refusal = None
     expect(subjects, "a", "passing 1")
     for it in subjects:

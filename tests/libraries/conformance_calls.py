@@ -181,15 +181,6 @@ def test_middleware_counts_outcomes_but_no_probes(world: World) -> None:
         expect_counts(it, 8, 2, 3, 0)
 
 
-def test_counts_reach_a_node_that_refuses_the_newer_ones(world: World) -> None:
-    subjects = serve(libraries(world, COUNTS="1"), relayed=True)
-    for it in subjects:
-        it.relay.is_old = True
-    for it in subjects:
-        it.expect(lambda: sorted(it.relay.seen()[-1].body["Traffic"]), ["Errors", "Requests", "Seconds"])
-    change(subjects, "b", "a b", "passing 2")
-
-
 def test_local_settings_need_no_cluster(world: World) -> None:
     subjects = libraries(world, MODE="local")
     refuse(subjects, "b")

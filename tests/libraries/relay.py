@@ -24,7 +24,6 @@ class Relay(ThreadingHTTPServer):
         self.target, self.address = target, f"127.0.0.1:{self.server_port}"
         self.requests: list[Request] = []
         self.refusal: Response | None = None  # the response to heartbeats
-        self.is_old = False  # it refuses the counts that release 0.4.0 does not know
         self.rewrite: Callable[[bytes], bytes] = lambda body: body
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
@@ -48,8 +47,6 @@ class Handler(BaseHTTPRequestHandler):
         response = self.server.refusal if "/apps/heartbeat/" in self.path else None
         self.server.requests.append(Request(time.monotonic(), self.path, json.loads(body or "null"),
                                             self.client_address[1], self.headers.get("X-Raftkv-Process", "")))
-        if self.server.is_old and b'"Declined"' in body:
-            body = body.replace(b'"Declined"', b'"Unknown":1,"Declined"')
         response = response or try_request(self.server.target, self.command, self.path, body,
                                            dict(self.headers))
         body = self.server.rewrite(response.body)

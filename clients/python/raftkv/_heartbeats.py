@@ -11,8 +11,6 @@ from ._session import CLOSE_S, Options, Session
 from ._types import log, parse_version
 
 FAREWELL_S, FAREWELL_GAP_S = 2, 0.25
-# A node of release 0.4.0 refuses these counts. They are left out for a while, because it may be upgraded.
-NEW_COUNTS, BASIC_S = ("Declined", "Active"), 60
 
 
 class Heartbeats(Session):
@@ -21,8 +19,7 @@ class Heartbeats(Session):
         self._incarnation, self._sequence = time.time_ns() // 1_000_000, 0
         self._farewell: dict[str, str] = {}
         self._revert_after_s = self._leaderless_since = math.inf
-        self._has_sent_revert = self._has_sent_counts = False
-        self._basic_until = -math.inf
+        self._has_sent_revert = False
         self._warning = ""
 
     def stop(self, failure: str = "") -> None:
@@ -62,14 +59,6 @@ class Heartbeats(Session):
             self._workers.awaits_port = False
 
     def _send(self, timeout_s: float, is_last: bool = False) -> Response:
-        is_basic = time.monotonic() < self._basic_until
-        response = self._send_once(timeout_s, is_last, is_basic)
-        if response.status == 400 and not is_basic and self._has_sent_counts:
-            self._basic_until = time.monotonic() + BASIC_S
-            return self._send_once(timeout_s, is_last, True)
-        return response
-
-    def _send_once(self, timeout_s: float, is_last: bool, is_basic: bool) -> Response:
         options, workers = self._options, self._workers
         with self._changed:
             self._begin_request(is_last)
@@ -80,9 +69,7 @@ class Heartbeats(Session):
                     "Received": workers.received.id if workers.received else "",
                     **self._sent, **self._farewell}
             if traffic := workers.traffic():
-                body["Traffic"] = {name.title(): max(count, 0) for name, count in traffic._asdict().items()
-                                   if not (is_basic and name.title() in NEW_COUNTS)}
-            self._has_sent_counts = "Traffic" in body
+                body["Traffic"] = {name.title(): max(count, 0) for name, count in traffic._asdict().items()}
             facts = {"started": workers.started_id, "reverted": workers.reverted_id}
             process = ", ".join(f"{name}={value}" for name, value in facts.items() if value)
             self._has_sent_revert = not workers.is_reverting

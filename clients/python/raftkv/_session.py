@@ -221,9 +221,7 @@ class Session(abc.ABC):
             return min(int(seconds), RETRY_AFTER_MAX_S)
         is_from_node = any(name.lower().startswith(("x-raftkv-", "x-consul-")) for name in response.headers)
         if response.status in (404, 405) and not is_from_node:
-            is_page = response.headers.get_content_type() == "text/html"
-            return self._fail(f"{response} (RAFTKV_ADDR or its path prefix is wrong"
-                              f"{'' if is_page else ', or the cluster is too old'})")
+            return self._fail(f"{response} (RAFTKV_ADDR or its path prefix is wrong)")
         # A cache must not hide a deleted app or a revoked token. Another cluster may not be restored yet.
         is_same_cluster = self._cached_cluster() in ("", response.headers["X-Raftkv-Cluster"])
         is_refusal = response.status == 400 or (response.status in (403, 404) and is_same_cluster)
