@@ -35,13 +35,6 @@ export const hasStatus = (error, status) => error instanceof ApiError && error.s
 /** @param {unknown} error @param {string} code */
 export const hasCode = (error, code) => error instanceof ApiError && error.code === code;
 
-/**
- * Returns the code of an error. Behind a load balancer, an older node that sends only a text may respond.
- * @param {Response} response @param {string} text
- */
-export const codeOf = (response, text) => response.headers.get('X-Raftkv-Error')
-  || (text.startsWith('Invalid URL path') ? 'unknown-path' : text === 'ACL not found' ? 'token-not-found' : '');
-
 /** @param {unknown} error */
 export const isDenied = (error) => hasStatus(error, 403);
 
@@ -103,7 +96,7 @@ export async function request(path, options = {}) {
   }
   const text = (await response.text()).trim() || `Status ${response.status}`;
   const mayBeDone = response.headers.get('X-Raftkv-Outcome') === 'unknown';
-  throw Object.assign(new ApiError(response.status, text, mayBeDone), { code: codeOf(response, text) });
+  throw Object.assign(new ApiError(response.status, text, mayBeDone), { code: response.headers.get('X-Raftkv-Error') || '' });
 }
 
 /** @param {string} path @param {RequestInit} [options] */

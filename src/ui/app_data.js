@@ -90,7 +90,7 @@ function pathOf(pointer) {
 export const partialNotice = (more = '') => notice('warn', `Partial: only the layers that your token can read are shown. ${more}`);
 
 /**
- * Returns null if the request is denied. A node of version 0.3.0 has no partial explanations.
+ * Returns null if the request is denied.
  * @param {string} name @param {string} id of the version @returns {Promise<Explanation | null>}
  */
 export async function readSettings(name, id) {

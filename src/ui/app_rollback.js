@@ -1,5 +1,5 @@
 // The dialog that rolls an app back.
-import { hasStatus, messageOf, read, send } from './api.js';
+import { messageOf, read, send } from './api.js';
 import { appPath, findVersion, versionDiff } from './app_data.js';
 import { openDialog, toast } from './dialog.js';
 import { button, div, fill, h, notice, tags } from './dom.js';
@@ -7,16 +7,16 @@ import { button, div, fill, h, notice, tags } from './dom.js';
 const SECRET_CHOICES = [['Keep rotated secrets', ''], ['Keep all secrets', '&secrets=keep'], ['Restore old secrets', '&secrets=restore']];
 
 /**
- * `kept` has the secrets that the rollback keeps, or is null if it restores them all because a member runs version 0.3.0.
- * @param {string} path @returns {Promise<{kept: string[] | null, isOnlySecrets: boolean}>}
+ * `kept` has the secrets that the rollback keeps.
+ * @param {string} path @returns {Promise<{kept: string[], isOnlySecrets: boolean}>}
  */
 async function readSecrets(path) {
-  const response = await read(path).catch((error) => (hasStatus(error, 405) ? null : Promise.reject(error)));
-  if (response && !response.ok) {
+  const response = await read(path);
+  if (!response.ok) {
     throw new Error(await response.text());
   }
-  const preview = response && await response.json();
-  return { kept: preview && !preview.RestoresRotated ? preview.KeptSecrets : null, isOnlySecrets: Boolean(preview && preview.OnlySecrets) };
+  const preview = await response.json();
+  return { kept: preview.KeptSecrets, isOnlySecrets: Boolean(preview.OnlySecrets) };
 }
 
 /** @param {AppStatus} app @param {number} target @param {string} path of the rollback */
@@ -25,10 +25,9 @@ async function previewOf(app, target, path) {
   const current = target === app.Version && app.Rollout ? app.Rollout.Version : app.Version;
   try {
     const { kept, isOnlySecrets } = await readSecrets(path);
-    return [!kept && app.HasSecrets && notice('warn', 'A member is too old to keep secrets, so the rollback restores them all.'),
-      isOnlySecrets && notice('warn', 'This rollback does nothing but restore old secrets, which may have been revoked.'),
-      await versionDiff(app.Name, findVersion(app, current), findVersion(app, target), kept || []),
-      kept && kept.length > 0 && div('counts', 'These secrets keep their current values:', tags(kept))];
+    return [isOnlySecrets && notice('warn', 'This rollback does nothing but restore old secrets, which may have been revoked.'),
+      await versionDiff(app.Name, findVersion(app, current), findVersion(app, target), kept),
+      kept.length > 0 && div('counts', 'These secrets keep their current values:', tags(kept))];
   } catch (error) {
     return [notice('bad', messageOf(error))]; // another choice of secrets may work
   }

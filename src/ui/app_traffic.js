@@ -10,7 +10,7 @@ const rounded = (value) => Number(value.toPrecision(3));
 /** @param {number} rate */
 const percent = (rate) => `${rounded(100 * rate)}%`;
 /**
- * Older clients do not count declined requests.
+ * A client need not count declined requests.
  * @param {Partial<Record<Measure['field'], number>>} counts @param {Measure['field']} field
  */
 const valueOf = (counts, field) => counts[field] || 0;

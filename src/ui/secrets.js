@@ -1,5 +1,5 @@
 // Knows which keys are secret. Their values stay off the page until the user presses Reveal, which lasts until the next navigation.
-import { codeOf, read } from './api.js';
+import { read } from './api.js';
 import { button } from './dom.js';
 
 export const MASK = '(secret)';
@@ -16,8 +16,7 @@ export async function loadSecrets() {
   const response = await read('secret-prefixes');
   const text = await response.text();
   const before = secrets.prefixes;
-  // Behind a load balancer, a node of an older version may respond.
-  secrets.prefixes = response.ok ? JSON.parse(text).Prefixes : codeOf(response, text) === 'unknown-path' ? [] : null;
+  secrets.prefixes = response.ok ? JSON.parse(text).Prefixes : null;
   if (before && JSON.stringify(before) !== JSON.stringify(secrets.prefixes)) {
     announce();
   }
