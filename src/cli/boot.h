@@ -13,7 +13,7 @@ struct boot {
 
 struct boot boot_read(void);
 
-/* Whether `notes` end with this boot. Those of 0.7.0 have no cookie, and then the inode decides. */
+/* Whether `notes` end with this boot. If either lacks a cookie, the inode decides. */
 bool boot_is_in(struct boot boot, const char *notes);
 /* Whether `notes` show that the members saw their proxy at `address`. */
 bool boot_is_via(const char *address, const char *notes);

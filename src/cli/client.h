@@ -79,7 +79,6 @@ struct client_response {
     /* Set by a caller that uses client_header(). Borrowed. */
     struct rk_buf *headers;
     bool hides_warnings; /* set by a caller that wants no X-Raftkv-Warning printed */
-    bool has_at;         /* the response has X-Raftkv-At */
     uint64_t at_index;
     uint64_t index;                       /* X-Consul-Index; 0: there was none */
     char source[RK_IP_TEXT_SIZE];         /* X-Raftkv-Source; "": there was none */

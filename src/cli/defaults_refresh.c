@@ -34,7 +34,7 @@ static bool is_due(const char *path, const char *command)
            utimensat(AT_FDCWD, path, NULL, 0) == 0;
 }
 
-/* Up to version 0.5.0, a node may advertise a wildcard. */
+/* The address is written to a file that shells read, and must lead to the member. */
 static bool is_usable(const char *address)
 {
     static const char allowed[] =

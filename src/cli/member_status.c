@@ -102,7 +102,6 @@ static void encryption_take(struct survey_encryption *ret, const json_t *encrypt
     *ret = (struct survey_encryption){
         .key = reply_take_number(encryption, "key"),
         .has_file = encryption != NULL,
-        .is_file_watched = file != NULL,
         .is_file_unusable = json_is_false(json_object_get(file, "usable")),
         .is_file_world_readable = json_is_true(json_object_get(file, "world_readable")),
         .missing_key = reply_take_number(file, "missing_key"),

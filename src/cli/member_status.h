@@ -31,8 +31,8 @@ struct survey_tls {
     char peer[16];
     char expires[32];   /* certificate expiry, in RFC 3339 format */
     uint64_t expires_s; /* the same as Unix time; 0 without a certificate */
-    uint64_t renew_s;   /* when warnings begin; 0 up to version 0.5.0 */
-    bool has_issuers;   /* false without a certificate, and up to version 0.4.0 */
+    uint64_t renew_s;   /* when warnings begin */
+    bool has_issuers;   /* false without a certificate */
     struct tls_issuers issuers;
 };
 
@@ -41,7 +41,6 @@ struct survey_encryption {
     char fingerprint[17];
     char remaining[256]; /* names what the files may also contain; "" if nothing */
     bool has_file;
-    bool is_file_watched; /* false in version 0.3.0, which reports none of the following */
     bool is_file_unusable;
     bool is_file_world_readable;
     uint64_t missing_key; /* in use, but not in the file; 0: none */
@@ -54,7 +53,7 @@ static inline bool survey_key_is_missing(const struct survey_encryption *encrypt
     return encryption->is_file_unusable || encryption->missing_key != 0;
 }
 
-/* From least to most restrictive. An old node that reports no ACL mode does not support ACLs. */
+/* From least to most restrictive. */
 enum survey_acl { SURVEY_ACL_OFF, SURVEY_ACL_ALLOW, SURVEY_ACL_DENY };
 
 struct survey_row {

@@ -4,14 +4,7 @@
 
 #include "apps/json.h"
 #include "base/equal.h"
-#include "cli/classify.h"
 #include "settings/quote.h"
-
-/* Any other 404 may come from a proxy that does not forward this path. */
-static bool is_of_older_node(const struct client_response *response)
-{
-    return classify_error(response) == ERROR_UNKNOWN_PATH;
-}
 
 struct secrets secrets_fetch(const struct cli *cli, const struct args *args, const char *folder)
 {
@@ -27,8 +20,6 @@ struct secrets secrets_fetch(const struct cli *cli, const struct args *args, con
         secrets.prefixes = json_incref(json_object_get(call.json, "Prefixes"));
         secrets.is_filtered = reply_is_true(call.json, "Filtered");
         secrets.reads_other_keys = reply_is_true(call.json, "OtherKeysReadable");
-    } else if (is_of_older_node(&call.response)) {
-        secrets.prefixes = json_array();
     } else if (!secrets.are_shown) {
         fprintf(
             cli->err,

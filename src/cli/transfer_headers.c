@@ -129,7 +129,6 @@ static void position_take(const char *data, size_t size, struct client_response 
         rk_buf_append_byte(response->cursor, (uint8_t)*cursor++);
     }
     if (at != NULL && *at >= '0' && *at <= '9') {
-        response->has_at = true;
         response->at_index = strtoull(at, NULL, 10);
     }
 }

@@ -4,10 +4,9 @@ import json
 import os
 import signal
 import subprocess
-import sys
 from pathlib import Path
 
-from fixture import PATIENCE, RAFTKV, RAFTKVD, Node, fingerprint, members, pair, run, says
+from fixture import PATIENCE, RAFTKV, Node, fingerprint, members, pair, run, says
 from harness.cases import same
 from harness.waiting import wait_for
 
@@ -20,11 +19,10 @@ def raftkv(nodes, *words, status=0):
 
 
 @contextlib.contextmanager
-def three_members(last_program=RAFTKVD, **settings):
+def three_members(**settings):
     with contextlib.ExitStack() as stack:
         nodes = [Node(i, initial_cluster=members(3), tls_ca="old/ca.pem", **pair(f"old/n{i}"), **settings)
                  for i in (1, 2, 3)]
-        nodes[-1].words[0] = last_program
         for node in nodes:
             stack.callback(node.start().kill)
         for node in nodes:
@@ -101,23 +99,5 @@ def settings_that_need_a_restart_are_named():
         node.logs("event=restart_needed", "settings=dns-ttl ")
 
 
-def old_member_is_reloaded_and_its_limits_are_named():
-    with three_members(sys.argv[3], peer_tls="require") as nodes:
-        for node in nodes:
-            node.configure(client_tls="accept")
-        same(raftkv(nodes[:1], "reload").stderr,
-             "raftkv: reload: warning: n3 cannot report which settings need a "
-             "restart: it runs version 0.4.0 or older\n")
-        same([node.status(None)["tls"]["client"] for node in nodes], ["accept"] * 3)
-        table = " ".join(raftkv(nodes[:1], "status").stdout.split())
-        says(table, f"{fingerprint('old/ca.pem')[:8]} n3 unknown unknown unknown: version 0.4.0")
-        raftkv(nodes[2:], "snapshot", "save", "old.rkb")
-        raftkv(nodes[2:], "kv", "put", "later", "x")
-        says(raftkv(nodes[2:], "snapshot", "restore", "old.rkb", "--dry-run").stdout, "removed:\n  later\n")
-
-
-if sys.argv[3:]:
-    run(old_member_is_reloaded_and_its_limits_are_named)
-else:
-    run(ca_is_rotated_through_one_address, members_that_cannot_be_listed_are_counted,
-        settings_that_need_a_restart_are_named)
+run(ca_is_rotated_through_one_address, members_that_cannot_be_listed_are_counted,
+    settings_that_need_a_restart_are_named)

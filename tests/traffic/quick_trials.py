@@ -12,7 +12,7 @@ from harness.cases import check, same
 from harness.waiting import wait_for
 from request_log import HEARTBEAT, RequestLog
 from running import run_all
-from running_shop import Shop, cli, expect, expect_text, stop, text
+from running_shop import Shop, cli, expect, expect_text, text
 from trial import GOOD, gunicorn, under_traffic
 
 
@@ -125,15 +125,6 @@ def test_hanging_endpoint_delays_neither_a_switch_nor_a_stop(shop: Shop) -> None
             expect(shop.state, "passing 2")
             wrapper.terminate()
             wait_for("the exit, before the scrape times out", lambda: wrapper.poll() is not None, 5)
-
-
-def test_old_cluster_causes_one_warning(shop: Shop) -> None:
-    shop.node.flags.append("--feature-level-max=9")
-    shop.replace_node()
-    shop.put("a")
-    shop.define()
-    stop(shop.serve("--metrics=http:/"))
-    same(text("log").count("--metrics has no effect"), 1)
 
 
 def test_bad_flags_name_their_cause(_shop: Shop) -> None:

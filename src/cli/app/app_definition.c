@@ -87,7 +87,7 @@ bool app_definition_set(const struct cli *cli, json_t *definition, const struct 
         }
         return true;
     }
-    /* A default is omitted, because older servers reject these fields. */
+    /* A default is omitted, as in the definitions that the server returns. */
     if ((field->flag == ARGS_MERGE && strcmp(value, "patch") == 0) ||
         (field->flag == ARGS_KEEP_ORDER && strcmp(value, "false") == 0)) {
         json_object_del(definition, field->member);

@@ -2,7 +2,6 @@
 
 #include "base/clock.h"
 #include "base/equal.h"
-#include "base/min.h"
 #include "cli/app/app_definition.h"
 #include "cli/call.h"
 
@@ -124,15 +123,5 @@ void app_stall_describe(const json_t *app, struct rk_buf *out)
 
 struct app_lag app_lag_of(const json_t *app)
 {
-    const json_t *counts = json_object_get(app, "Counts");
-
-    if (json_object_get(app, "Behind") != NULL || !app_definition_has_policy(app)) {
-        return (struct app_lag){reply_take_number(app, "Behind"),
-                                reply_take_number(app, "Switching")};
-    }
-    /* A 0.3.0 server does not count how many of the outdated instances are critical. */
-    uint64_t outdated = reply_take_number(counts, "Outdated");
-    outdated -= rk_min_u64(outdated, reply_take_number(counts, "Rejecting"));
-    const uint64_t critical = rk_min_u64(outdated, reply_take_number(counts, "Critical"));
-    return (struct app_lag){outdated - critical, critical};
+    return (struct app_lag){reply_take_number(app, "Behind"), reply_take_number(app, "Switching")};
 }

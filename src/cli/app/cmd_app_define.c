@@ -192,17 +192,6 @@ static bool rejection_note(struct apply *apply, const char *name)
     return true;
 }
 
-static void preview_note(struct apply *apply)
-{
-    json_t *app = json_object_get(apply->call.json, "Preview");
-
-    if (app != NULL) {
-        preview_add(&apply->preview, app);
-    } else {
-        apply->preview.is_checked = false;
-    }
-}
-
 /* The server cannot judge a predecessor that the file has yet to create or change. manifest_read() has checked it, so the
  * dry run keeps the present one. */
 static bool definition_try(struct apply *apply, const char *name, json_t *wanted,
@@ -217,11 +206,7 @@ static bool definition_try(struct apply *apply, const char *name, json_t *wanted
     json_t *present = json_object_get(live, "After");
     json_t *trial = json_copy(wanted);
     json_object_set_new(trial, "After", present != NULL ? json_incref(present) : json_string(""));
-    bool is_ok = definition_put(&apply->call, name, trial, cas, true);
-    if (is_ok && json_object_get(apply->call.json, "Preview") == NULL) {
-        /* A 0.3.0 server ignores the empty field. It must refuse the real one before anything is written. */
-        is_ok = definition_put(&apply->call, name, wanted, cas, true);
-    }
+    const bool is_ok = definition_put(&apply->call, name, trial, cas, true);
     if (is_ok) {
         json_object_set(apply->call.json, "After", after);
     }
@@ -249,10 +234,9 @@ static bool changes_plan(struct apply *apply)
             return false;
         }
         fault_warn(call);
-        /* In 0.3.0, "Changed" is also true if this token may merely write other layers than the app's definer. */
         if (!app_definition_equal(live, call->json)) {
             change_print(apply->report, name, live, call->json);
-            preview_note(apply);
+            preview_add(&apply->preview, json_object_get(call->json, "Preview"));
             json_object_set_new(apply->unsettled, name, json_true());
             json_array_append_new(apply->changes,
                                   json_pack("{sssI}", "App", name, "ModifyIndex", (json_int_t)cas));
@@ -327,9 +311,6 @@ static enum cli_exit changes_apply(struct apply *apply, const struct args *args)
             count - apply->creates_count);
     if (apply->is_dry_run) {
         preview_print(&apply->preview, apply->report);
-        if (!apply->preview.is_checked) {
-            cli_note(cli, "warning: a preview of settings needs a server newer than 0.3.0");
-        }
     }
     if (apply->preview.is_rejected || (!args_has(args, ARGS_CHECK) && !omissions_check(apply))) {
         return CLI_REFUSED;

@@ -1,6 +1,5 @@
 /* raftkv app freeze, unfreeze and freezes: keep apps from changing. */
 #include "base/equal.h"
-#include "base/net/http_status.h"
 #include "cli/app/freeze_text.h"
 #include "cli/call.h"
 #include "cli/history/log_cells.h"
@@ -52,10 +51,6 @@ enum cli_exit cmd_app_freeze(struct cli *cli, const struct args *args)
         rk_buf_append_text(&call.url, "ms");
     }
     const enum cli_exit result = call_require(&call);
-    if (call.response.status == HTTP_STATUS_NOT_FOUND) {
-        cli_note(cli, "the server may be too old: freezes need a version newer than 0.4.0 (nothing "
-                      "is frozen)");
-    }
     return call_end(&call, result == CLI_DONE ? call_print(&call, NULL) : result);
 }
 

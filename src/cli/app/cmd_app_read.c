@@ -113,20 +113,9 @@ static enum cli_exit explanation_print(struct call *call, const struct args *arg
 /* The node sends the warnings of a format only if the request names one. */
 static enum cli_exit document_print(struct call *call, const struct args *args)
 {
-    char env_layers[RK_U64_DIGITS_MAX + 1];
-    struct rk_buf headers;
-
     url_parameter(&call->url, "format", app_format_name(args->app_format));
     url_parameter(&call->url, "env-separator", args->env_separator);
-    rk_buf_init(&headers, CLIENT_BODY_SIZE_MAX);
-    call->response.headers = &headers;
     const enum cli_exit result = call_require(call);
-    client_header(&call->response, "X-Raftkv-App-Env-Layers:", env_layers, sizeof(env_layers));
-    call->response.headers = NULL;
-    rk_buf_done(&headers);
-    if (result == CLI_DONE && args->env_separator != NULL && env_layers[0] == '\0') {
-        return cli_fail(call->cli, CLI_REFUSED, "--env-separator needs a node newer than 0.3.0");
-    }
     const struct rk_bytes body = rk_buf_bytes(&call->response.body);
     if (result == CLI_DONE && body.size > 0) {
         output_bytes(call->cli->out, body);

@@ -1,13 +1,11 @@
 /* raftkv app promote, abort, retry and rollback: steer the rollout of an app. */
 #include "base/equal.h"
-#include "base/net/http_status.h"
 #include "cli/app/comparison.h"
 #include "cli/app/rollout_wait.h"
 #include "cli/confirm.h"
 #include "cli/history/log_cells.h"
 #include "cli/output.h"
 
-/* Prints nothing if the server is too old to list the writes. */
 static void writes_print(const struct cli *cli, const char *name, FILE *report)
 {
     struct call call = call_begin(cli, "GET", "/v1/apps/promote/", name);
@@ -116,36 +114,26 @@ static void kept_print(FILE *report, const json_t *kept)
     rk_buf_done(&line);
 }
 
-/* Prints what the rollback will change. A server of version 0.3.0 has no preview, and restores all secrets. */
+/* Prints what the rollback will change. */
 static enum cli_exit preview_print(const struct cli *cli, const struct args *args, FILE *report,
                                    uint64_t undone, uint64_t target)
 {
     const char *name = args->words[2];
     struct call call = rollback_call(cli, args, "GET", target);
-    const bool has_preview = call_send(&call);
 
-    if (!has_preview && call.response.status != HTTP_STATUS_METHOD_NOT_ALLOWED) {
-        return call_end(&call, call_refused(&call));
+    if (call_fetch(&call) == NULL) {
+        return call_end(&call, CLI_REFUSED);
     }
-    if (!has_preview && keeps_secrets(args)) {
-        return call_end(&call,
-                        cli_fail(cli, CLI_REFUSED, "the server is too old for --secrets keep"));
-    }
-    const json_t *kept = has_preview ? json_object_get(call_json(&call), "KeptSecrets") : NULL;
+    const json_t *kept = json_object_get(call.json, "KeptSecrets");
     const enum cli_exit result = comparison_print(cli, report, app_reference_of(name, undone),
                                                   app_reference_of(name, target), kept);
     if (result == CLI_DONE && json_array_size(kept) > 0) {
         kept_print(report, kept);
     }
-    if (result == CLI_DONE && has_preview && reply_is_true(call.json, "OnlySecrets")) {
+    if (result == CLI_DONE && reply_is_true(call.json, "OnlySecrets")) {
         fputs("This rollback changes nothing but secrets. If their old values have been revoked, "
               "the app will fail.\nTo undo the last change of other settings instead, use "
               "--secrets keep.\n",
-              report);
-    }
-    if (result == CLI_DONE && has_preview && reply_is_true(call.json, "RestoresRotated")) {
-        fputs("Rotated secrets will get their old values, because a member is too old to keep "
-              "them.\n",
               report);
     }
     return call_end(&call, result);
@@ -158,11 +146,10 @@ static bool target_choose(const struct cli *cli, const struct args *args, uint64
         return true;
     }
     struct call call = rollback_call(cli, args, "GET", 0);
-    const bool is_chosen = call_send(&call);
-    /* preview_print() explains that a server without previews is too old. */
-    const bool has_failed = !is_chosen && call.response.status != HTTP_STATUS_METHOD_NOT_ALLOWED;
-    *target = is_chosen ? reply_take_number(call_json(&call), "Version") : *target;
-    return call_end(&call, has_failed ? call_refused(&call) : CLI_DONE) == CLI_DONE;
+    const bool is_chosen = call_fetch(&call) != NULL;
+    *target = reply_take_number(call.json, "Version");
+    call_done(&call);
+    return is_chosen;
 }
 
 static enum cli_exit rollback_run(const struct cli *cli, const struct args *args,

@@ -9,7 +9,6 @@
 #include "cli/app/rollout_wait.h"
 #include "cli/output.h"
 #include "cli/secrets.h"
-#include "cli/warning.h"
 
 enum { NOTED_APPS_MAX = 5 };
 
@@ -333,8 +332,6 @@ enum cli_exit cmd_app_status(struct cli *cli, const struct args *args)
     url_flags(&call.url, args);
     if (!args_has(args, ARGS_WAIT_ROLLOUT)) {
         url_query(&call.url, "warnings");
-        /* A 0.3.0 server does not know the parameter. */
-        warning_suppress("parameter \"warnings\" is ignored");
         return args_has(args, ARGS_TIMEOUT) ? call_end(&call, cli_usage(cli, args))
                                             : masked_run(call, status_print);
     }

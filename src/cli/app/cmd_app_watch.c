@@ -33,7 +33,6 @@ struct watch {
     bool is_failing;
 };
 
-/* A node of version 0.4.0 sends no index, and is therefore polled. */
 static bool list_read(struct watch *watch)
 {
     struct call *call = &watch->call;

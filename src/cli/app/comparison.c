@@ -76,7 +76,6 @@ static struct document *response_parse(const struct call *call)
     return document;
 }
 
-/* Only a denied request gets ?partial, because a server of version 0.3.0 warns about it. */
 static struct document *partial_fetch(struct call *call)
 {
     url_query(&call->url, "partial");

@@ -197,7 +197,7 @@ static void stable_compare(const struct finder *finder, const json_t *before, si
 }
 
 /* Returns an event without a reason if no person is needed. The replicated state shows the most common waits, also if the
- * leader does not respond or is too old to judge them. */
+ * leader does not respond. */
 static struct event wait_of(const struct finder *finder, const json_t *rollout)
 {
     const json_t *wait = json_object_get(finder->timeline, "Wait");

@@ -23,7 +23,7 @@ enum outcome { OUTCOME_OPEN, OUTCOME_DONE, OUTCOME_FAILED, OUTCOMES_COUNT };
 struct wait {
     const struct cli *cli;
     const struct waited_keys *keys; /* NULL: all keys of one app */
-    uint64_t index;                 /* at which the wait began; 0 with a 0.3.0 server */
+    uint64_t index;                 /* at which the wait began */
     /* An object for each app, by name:
      *   Layers    those that it had at first
      *   Line      the line that was printed last
@@ -35,7 +35,6 @@ struct wait {
     json_t *notes;
     size_t counts[OUTCOMES_COUNT];
     bool has_new_failure;
-    bool has_old_server;
     bool has_requested_cause; /* for the current response */
 };
 
@@ -97,14 +96,6 @@ static bool instances_are_late(const struct poll *poll, struct app_lag lag)
 /* Returns the number of instances that are down or reject the stable version, or 0 if any instance serves it. */
 static uint64_t outage_size(const json_t *app)
 {
-    const json_t *counts = json_object_get(app, "Counts");
-
-    if (json_object_get(app, "Serving") == NULL) { /* a 0.3.0 server */
-        const uint64_t count = reply_take_number(counts, "Instances");
-        const bool have_all_failed = reply_take_number(counts, "Rejecting") == count ||
-                                     reply_take_number(counts, "Critical") == count;
-        return have_all_failed ? count : 0;
-    }
     return reply_take_number(app, "Serving") == 0 ? reply_take_number(app, "Failing") : 0;
 }
 
@@ -228,26 +219,6 @@ static enum outcome settings_follow(struct poll *poll)
     return fail(poll, ".");
 }
 
-/* A 0.3.0 server does not compare settings, but its newest version has all that the keys hold. So that version will do if it
- * is the first one, or if the caller's keys prove to be intact at the end. */
-static enum outcome versions_follow(struct poll *poll)
-{
-    const json_t *rollout = json_object_get(poll->app, "Rollout");
-
-    poll->wait->has_old_server = true;
-    if (reply_is_true(rollout, "Held")) {
-        rollout_describe(poll->app, &poll->line);
-        return OUTCOME_FAILED;
-    }
-    const json_t *newest = rollout_is_in_progress(rollout) ? rollout : poll->app;
-    carrier_note(poll, newest);
-    if (poll->wait->keys == NULL &&
-        !rk_bytes_equal(reply_bytes(poll->note, "Carrier"), reply_bytes(newest, "VersionID"))) {
-        return fail(poll, "the version was replaced, and this server cannot compare its settings");
-    }
-    return newest == rollout ? rollout_follow(poll) : instances_follow(poll);
-}
-
 /* The server compares only the layers of the current definition. */
 static bool has_lost_layer(const struct poll *poll)
 {
@@ -270,8 +241,6 @@ static bool has_lost_layer(const struct poll *poll)
 
 static enum outcome outcome_of(struct poll *poll)
 {
-    const json_t *unserved = json_object_get(poll->app, "Unserved");
-
     if (poll->app == NULL) {
         return fail(poll, "the app is no longer listed");
     }
@@ -286,11 +255,11 @@ static enum outcome outcome_of(struct poll *poll)
     if (has_lost_layer(poll)) {
         return fail(poll, "a layer was removed from the app");
     }
-    if (json_is_null(unserved)) {
+    if (!json_is_array(json_object_get(poll->app, "Unserved"))) {
         return fail(poll, "the keys were changed or restored, and the key history cannot show "
                           "whether the settings remain");
     }
-    return unserved != NULL ? settings_follow(poll) : versions_follow(poll);
+    return settings_follow(poll);
 }
 
 /* Where the key history lacks the keys, a version that had the settings stands for them. */
@@ -427,11 +396,6 @@ static bool response_follow(struct wait *wait, json_t *response)
     return wait->has_new_failure || wait->counts[OUTCOME_OPEN] == 0;
 }
 
-static enum cli_exit keys_verify(const struct wait *wait)
-{
-    return wait->keys != NULL ? wait->keys->verify(wait->keys->context) : CLI_DONE;
-}
-
 /* Takes the index from the first response. Somebody may have overwritten the caller's keys even before that. */
 static enum cli_exit wait_begin(struct wait *wait, struct call *call)
 {
@@ -440,21 +404,9 @@ static enum cli_exit wait_begin(struct wait *wait, struct call *call)
         return cli_fail(wait->cli, CLI_REFUSED,
                         "cannot wait: no app that this token may read uses the keys");
     }
-    if (!call->response.has_at) {
-        (void)response_follow(wait, call->json);
-        return CLI_DONE;
-    }
     wait->index = call->response.at_index;
     url_number(&call->url, "at", wait->index);
-    return keys_verify(wait);
-}
-
-static enum cli_exit wait_end(const struct wait *wait)
-{
-    if (wait->counts[OUTCOME_FAILED] > 0) {
-        return CLI_INCOMPLETE;
-    }
-    return wait->has_old_server ? keys_verify(wait) : CLI_DONE;
+    return wait->keys != NULL ? wait->keys->verify(wait->keys->context) : CLI_DONE;
 }
 
 static enum cli_exit poll_until(struct wait *wait, struct call *call, uint64_t deadline_ms)
@@ -474,7 +426,7 @@ static enum cli_exit poll_until(struct wait *wait, struct call *call, uint64_t d
                 continue;
             }
             if (response_follow(wait, call->json)) {
-                return wait_end(wait);
+                return wait->counts[OUTCOME_FAILED] > 0 ? CLI_INCOMPLETE : CLI_DONE;
             }
         } else if (!client_may_pass(&call->response) ||
                    rk_monotonic_ms() - responded_ms > OUTAGE_MS_MAX) {

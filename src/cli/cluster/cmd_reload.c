@@ -17,11 +17,12 @@ static void restart_warn(const struct cli *cli, const char *node,
     client_header(response, "X-Raftkv-Restart-Needed:", names, sizeof(names));
     rk_buf_init(&safe, TEXT_SIZE_MAX);
     output_append_safe(&safe, rk_bytes_of(names));
-    if (names[0] == '\0' || strcmp(names, "unknown") == 0) {
-        cli_note(cli, "warning: %s cannot report which settings need a restart: %s", node,
-                 names[0] == '\0' ? "it runs version 0.4.0 or older"
-                                  : "its configuration file changed during the reload");
-    } else if (strcmp(names, "none") != 0) {
+    if (strcmp(names, "unknown") == 0) {
+        cli_note(cli,
+                 "warning: %s cannot report which settings need a restart: its configuration file "
+                 "changed during the reload",
+                 node);
+    } else if (names[0] != '\0' && strcmp(names, "none") != 0) {
         cli_note(cli, "warning: %s needs a restart to apply %.*s", node, (int)safe.size,
                  (const char *)safe.data);
     }

@@ -143,8 +143,6 @@ static void row_render(struct rk_json *json, const struct survey_row *row)
         }
         if (row->encryption.has_file) {
             rk_json_member_u64(json, "encryption_key", row->encryption.key);
-        }
-        if (row->encryption.is_file_watched) {
             rk_json_member_bool(json, "encryption_key_missing",
                                 survey_key_is_missing(&row->encryption));
         }

@@ -141,7 +141,6 @@ static void failure_add(const struct bundle *bundle, const char *member, const c
     (void)snprintf(reason, sizeof(reason), "HTTP status %u%s", status,
                    status == HTTP_STATUS_OK          ? " with an unexpected body"
                    : status == HTTP_STATUS_FORBIDDEN ? "; use a token with operator:read"
-                   : status == HTTP_STATUS_NOT_FOUND ? "; the member's version does not have it"
                                                      : "");
     missing_add(bundle, member, part, reason);
 }

@@ -41,17 +41,6 @@ static void trusted_write(char cell[CELL_SIZE], const struct tls_issuers *issuer
     }
 }
 
-/* Returns why the member's CAs are unknown, or NULL. */
-static const char *unknown_reason(const struct survey_row *row)
-{
-    if (row->why[0] != '\0') {
-        return "unknown: the member did not respond";
-    }
-    return row->tls.expires_s > 0 && !row->tls.has_issuers
-               ? "unknown: version 0.4.0 and older do not report CAs"
-               : NULL;
-}
-
 void issuer_table_render(struct rk_buf *buf, const struct survey *survey)
 {
     static char texts[SURVEY_ROWS_MAX][COLUMNS - 1][CELL_SIZE];
@@ -64,17 +53,17 @@ void issuer_table_render(struct rk_buf *buf, const struct survey *survey)
     memset(texts, 0, sizeof(texts));
     for (uint32_t i = 0; i < survey->rows_count; i++) {
         const struct survey_row *row = &survey->rows[i];
-        const char *reason = unknown_reason(row);
+        const bool is_known = row->why[0] == '\0';
         const char **cell = &cells[(size_t)(i + 1) * COLUMNS];
-        if (reason == NULL) {
+        if (is_known) {
             ca_append(texts[i][0], &row->tls.issuers.peer, names);
             ca_append(texts[i][1], &row->tls.issuers.client_port, names);
             trusted_write(texts[i][2], &row->tls.issuers, names);
         }
         cell[0] = survey_row_name(row);
-        cell[1] = reason == NULL ? texts[i][0] : "unknown";
-        cell[2] = reason == NULL ? texts[i][1] : "unknown";
-        cell[3] = reason == NULL ? texts[i][2] : reason;
+        cell[1] = is_known ? texts[i][0] : "unknown";
+        cell[2] = is_known ? texts[i][1] : "unknown";
+        cell[3] = is_known ? texts[i][2] : "unknown: the member did not respond";
     }
     output_table(buf, cells, survey->rows_count + 1, COLUMNS);
     json_object_foreach(names, start, name)

@@ -58,7 +58,7 @@ static void served_merge(const struct survey *survey, const struct reports *repo
     }
 }
 
-/* -- views that are rebuilt from the status, which older versions also have and which needs no token -- */
+/* -- views that are rebuilt from the status, which needs no token -- */
 
 static void condition_check(const struct survey_row *row, uint64_t now_s, struct findings *findings)
 {

@@ -40,9 +40,7 @@ static void failure_take(struct member_report *report, const char *path,
     char *why = report->why;
     const size_t size = sizeof(report->why);
 
-    if (response->status == HTTP_STATUS_NOT_FOUND) {
-        (void)snprintf(why, size, "its version lacks %s", path);
-    } else if (response->advice != NULL || response->status == 0) {
+    if (response->advice != NULL || response->status == 0) {
         (void)snprintf(why, size, "%s: %s", path,
                        response->advice != NULL ? response->advice : response->error);
     } else if (response->status != HTTP_STATUS_OK) {

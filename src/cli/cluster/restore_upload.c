@@ -66,12 +66,6 @@ static void upload_send(struct upload *upload, snap_read *read, void *context, u
     progress_end(&upload->progress);
 }
 
-/* Version 0.1.0 treats the body as that of any unknown path, for which it may be too large. */
-static bool node_may_lack_path(const struct client_response *response)
-{
-    return response->status == HTTP_STATUS_NOT_FOUND || classify_error(response) == ERROR_TOO_LARGE;
-}
-
 static bool node_lacks_key(const struct client_response *response)
 {
     return response->outcome == CLIENT_OUTCOME_NOT_DONE &&
@@ -177,10 +171,6 @@ static void failure_print(const struct upload *upload)
     if (node_lacks_key(response)) {
         fputs(PREFIX "pass the backup's key file with --encryption-key-file\n", upload->cli->err);
     }
-    if (upload->keeps_tokens && node_may_lack_path(response)) {
-        fputs(PREFIX "nothing was restored; check that the node's version supports --keep-tokens\n",
-              upload->cli->err);
-    }
 }
 
 bool restore_upload(const struct cli *cli, const struct args *args, struct backup_disk *disk,
@@ -198,10 +188,6 @@ bool restore_upload(const struct cli *cli, const struct args *args, struct backu
     client_response_init(&upload.response);
     upload.url = upload.keeps_tokens ? "/v1/snapshot/restore?keep-tokens" : "/v1/snapshot/restore";
     upload_send(&upload, backup_disk_read, disk, disk->size);
-    if (!upload.keeps_tokens && node_may_lack_path(&upload.response)) {
-        upload.url = "/v1/snapshot";
-        upload_send(&upload, backup_disk_read, disk, disk->size);
-    }
     if (node_lacks_key(&upload.response) && summary->decrypted_size > 0) {
         decrypted_send(&upload, disk, summary->decrypted_size);
     }

@@ -6,7 +6,6 @@
 #include "base/text/typed.h"
 #include "cli/call.h"
 #include "cli/confirm.h"
-#include "cli/history/history_support.h"
 #include "cli/output.h"
 #include "cli/reply.h"
 
@@ -56,7 +55,7 @@ enum cli_exit cmd_history_status(struct cli *cli, const struct args *args)
 
     (void)args;
     if (!call_send(&call)) {
-        return call_end(&call, history_support_refused(cli, &call.response));
+        return call_end(&call, call_refused(&call));
     }
     const json_t *enabled = json_object_get(call_json(&call), "Enabled");
     if (!json_is_boolean(enabled)) {
@@ -72,8 +71,7 @@ static enum cli_exit config_write(const struct cli *cli, struct rk_bytes body)
 
     call.request.body = body;
     call.request.is_repeatable = true;
-    return call_end(&call, call_send(&call) ? call_print(&call, NULL)
-                                            : history_support_refused(cli, &call.response));
+    return call_end(&call, call_send(&call) ? call_print(&call, NULL) : call_refused(&call));
 }
 
 enum cli_exit cmd_history_enable(struct cli *cli, const struct args *args)

@@ -9,7 +9,6 @@
 #include "base/text/json_write.h"
 #include "cli/diff.h"
 #include "cli/history/history_call.h"
-#include "cli/history/history_support.h"
 #include "cli/history/revert_batches.h"
 #include "cli/output.h"
 #include "cli/reply.h"
@@ -94,9 +93,6 @@ static bool side_read(struct comparison *comparison, const struct point *point, 
     }
     if (!is_read) {
         (void)history_call_refused(call);
-        return false;
-    }
-    if (point != NULL && !history_support_honors_at(call->http.cli, &call->http.response)) {
         return false;
     }
     if (!history_call_is_empty(call) &&

@@ -4,7 +4,6 @@
 
 #include "base/net/http_status.h"
 #include "base/text/parse.h"
-#include "cli/history/history_support.h"
 #include "cli/key_record.h"
 #include "cli/output.h"
 #include "cli/readable.h"
@@ -62,7 +61,7 @@ bool history_call_is_empty(const struct history_call *call)
 
 enum cli_exit history_call_refused(const struct history_call *call)
 {
-    return history_support_refused(call->http.cli, &call->http.response);
+    return call_refused(&call->http);
 }
 
 void history_call_miss_report(const struct history_call *call, const char *finding)
@@ -91,14 +90,7 @@ bool history_call_versions(struct history_call *call, const struct point *since,
         (void)history_call_refused(call);
         return false;
     }
-    if (json_object_get(json_array_get(call->http.json, 0), "Cause") != NULL) {
-        return true;
-    }
-    if (!history_support_require(call->http.cli)) {
-        return false;
-    }
-    if (!history_call_is_empty(call) &&
-        !(json_is_array(call->http.json) && json_array_size(call->http.json) == 0)) {
+    if (!history_call_is_empty(call) && !json_is_array(call->http.json)) {
         cli_note(call->http.cli, "the response is not a list of versions");
         return false;
     }

@@ -1,7 +1,6 @@
 /* history_call.h -- requests for the history of a key or a folder, and the fields of their responses.
  *
- * A node of an older version ignores ?history and ?at, and responds with the current values. These functions detect
- * that and fail. Failures are reported on cli->err.
+ * Failures are reported on cli->err.
  *
  * Thread: the main one. Memory: call_done() on `http` frees.
  */

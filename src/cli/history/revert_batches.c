@@ -1,12 +1,9 @@
 #include "cli/history/revert_batches.h"
 
-#include <string.h>
-
 #include "base/clock.h"
 #include "base/min.h"
 #include "base/net/http_status.h"
 #include "base/text/typed.h"
-#include "cli/classify.h"
 #include "cli/output.h"
 #include "cli/reply.h"
 #include "cli/signals.h"
@@ -73,8 +70,8 @@ static bool has_room(const struct batches *batches)
     return false;
 }
 
-/* Reads the plan again, with its values. *ret_is_supported is false if the node is too old to send them. */
-static bool values_read(struct batches *batches, bool *ret_is_supported)
+/* Reads the plan again, with its values. */
+static bool values_read(struct batches *batches)
 {
     struct history_call *call = batches->call;
     bool is_conflict = false;
@@ -86,12 +83,7 @@ static bool values_read(struct batches *batches, bool *ret_is_supported)
             (void)history_call_refused(call);
             return false;
         }
-        const json_t *conflict = json_object_get(call->http.json, "Conflict");
-        *ret_is_supported = conflict != NULL;
-        if (conflict == NULL) {
-            return true;
-        }
-        is_conflict = json_is_true(conflict);
+        is_conflict = reply_is_true(call->http.json, "Conflict");
         page_take(batches);
         call_cursor_take(&call->http);
     } while (call->http.cursor.size > 0 && !is_conflict);
@@ -119,18 +111,6 @@ static bool is_stopped(struct batches *batches)
     return batches->signals_count > 1;
 }
 
-/* Whether the request was refused because a member is too old for it, or has not confirmed its version. */
-static bool lacks_feature_level(const struct client_response *response)
-{
-    return response->outcome == CLIENT_OUTCOME_NOT_DONE &&
-           classify_error(response) == ERROR_FEATURE_LEVEL_TOO_LOW;
-}
-
-static bool may_have_written(const struct client_response *response)
-{
-    return response->outcome == CLIENT_OUTCOME_UNKNOWN;
-}
-
 /* Repeats the request during an election or an outage. That is safe, because a key that has its old value already is
  * left as it is. */
 static bool batch_send(struct batches *batches, struct rk_bytes body)
@@ -146,9 +126,10 @@ static bool batch_send(struct batches *batches, struct rk_bytes body)
             batches->is_in_doubt = false;
             return true;
         }
-        batches->is_in_doubt = batches->is_in_doubt || may_have_written(&call->http.response);
-        if (!client_may_pass(&call->http.response) || lacks_feature_level(&call->http.response) ||
-            rk_monotonic_ms() >= deadline_ms || is_stopped(batches)) {
+        batches->is_in_doubt =
+            batches->is_in_doubt || call->http.response.outcome == CLIENT_OUTCOME_UNKNOWN;
+        if (!client_may_pass(&call->http.response) || rk_monotonic_ms() >= deadline_ms ||
+            is_stopped(batches)) {
             return false;
         }
         client_pause(RETRY_PAUSE_MS);
@@ -223,51 +204,6 @@ static bool values_write(struct batches *batches, const json_t *restores)
     return done == json_array_size(restores);
 }
 
-/* Older versions take the values of each batch from the history. A request clears the cursor, so a copy is needed to
- * repeat a rejected batch. */
-static bool history_write(struct batches *batches)
-{
-    struct history_call *call = batches->call;
-    struct revert_progress *progress = batches->progress;
-    struct rk_buf start;
-    bool is_done = false;
-
-    cli_note(call->http.cli, "warning: until all members are upgraded, a revert in batches can "
-                             "stop half way if the history is full");
-    rk_buf_init(&start, CLIENT_URL_SIZE_MAX);
-    while (!is_done && !is_stopped(batches)) {
-        rk_buf_reset(&call->http.cursor);
-        rk_buf_append(&call->http.cursor, start.data, start.size);
-        page_url(batches);
-        if (history_call_send(call, "PUT")) {
-            progress->changed += reply_take_number(call->http.json, "Changed");
-            progress->index = reply_take_number(call->http.json, "Index");
-            call_cursor_take(&call->http);
-            rk_buf_reset(&start);
-            rk_buf_append(&start, call->http.cursor.data, call->http.cursor.size);
-            is_done = start.size == 0;
-        } else if (!batch_shrink(
-                       batches, rk_min_u64(batches->size, progress->planned - progress->changed))) {
-            batches->is_in_doubt = may_have_written(&call->http.response);
-            break;
-        }
-    }
-    rk_buf_done(&start);
-    return is_done;
-}
-
-static bool batches_write(struct batches *batches, bool has_values)
-{
-    if (!has_values) {
-        return history_write(batches);
-    }
-    if (values_write(batches, batches->shrinking) && values_write(batches, batches->growing)) {
-        return true;
-    }
-    return batches->progress->index == 0 && !batches->is_in_doubt &&
-           lacks_feature_level(&batches->call->http.response) && history_write(batches);
-}
-
 /* Asks whether the history still has the versions that a second run would need. */
 static void remedy_report(struct batches *batches)
 {
@@ -318,15 +254,15 @@ bool revert_batches_apply(struct history_call *call, struct revert_progress *pro
                               .shrinking = json_array(),
                               .growing = json_array(),
                               .size = REVERT_BATCH_SIZE};
-    bool has_values = false;
     bool is_done = false;
 
-    if (!values_read(&batches, &has_values)) {
+    if (!values_read(&batches)) {
         cli_note(call->http.cli, "nothing was written");
     } else if (signals_take(&batches.signals) != RK_OK) {
         cli_note(call->http.cli, "cannot handle signals; nothing was written");
     } else {
-        is_done = batches_write(&batches, has_values);
+        is_done =
+            values_write(&batches, batches.shrinking) && values_write(&batches, batches.growing);
         if (!is_done) {
             failure_report(&batches);
         }

@@ -35,9 +35,8 @@ void undo_log_init(struct undo_log *log, const struct cli *cli, const struct arg
     call.is_paced = true;
     (void)call_send(&call);
     log->history = reply_parse(&call.response);
-    log->has_no_history = call.response.status == HTTP_STATUS_NOT_FOUND;
     /* Unlike the settings, this needs no operator:read. Its index serves if the first write gets no response. */
-    if (!log->has_no_history && call.response.status != 0) {
+    if (call.response.status != 0) {
         call_next(&call, "GET", "/v1/kv/", scope);
         url_query(&call.url,
                   log->command.is_folder ? "history&recurse&limit=1" : "history&limit=1");

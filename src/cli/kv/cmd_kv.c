@@ -10,7 +10,6 @@
 #include "cli/call.h"
 #include "cli/cli.h"
 #include "cli/confirm.h"
-#include "cli/history/history_support.h"
 #include "cli/history/undo_command.h"
 #include "cli/input.h"
 #include "cli/key_record.h"
@@ -286,9 +285,6 @@ static enum cli_exit list_answer(const struct cli *cli, const struct args *args,
 {
     const struct client_response *response = &call->response;
 
-    if (args_has(args, ARGS_AT) && !history_support_honors_at(cli, response)) {
-        return CLI_REFUSED;
-    }
     if (client_is_key_missing(response)) {
         fputs(args->json ? "[]\n" : "", cli->out);
         return CLI_DONE;

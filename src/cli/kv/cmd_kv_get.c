@@ -1,17 +1,13 @@
 /* raftkv kv get: prints one value, or a line for each key under a prefix. */
 #include <jansson.h>
-#include <string.h>
 
 #include "base/net/http_status.h"
 #include "cli/call.h"
 #include "cli/entry.h"
-#include "cli/history/history_support.h"
 #include "cli/kv/kv_file.h"
 #include "cli/output.h"
 #include "cli/readable.h"
 #include "cli/terminal.h"
-
-enum { HEADERS_SIZE_MAX = 64 * 1024 };
 
 /* On a terminal, the shell prompt would follow the value on the same line. Other output gets the exact bytes. */
 static bool lacks_line_end(struct rk_bytes value)
@@ -58,26 +54,9 @@ static enum cli_exit tree_print(const struct cli *cli, struct rk_bytes listing)
     return CLI_DONE;
 }
 
-/* An older node returns the whole value, with a warning. */
-static bool is_pointer_ignored(const struct client_response *response)
-{
-    static const char warning[] = "parameter \"pointer\" is ignored";
-    const struct rk_buf *headers = response->headers;
-
-    return headers->size > 0 &&
-           memmem(headers->data, headers->size, warning, strlen(warning)) != NULL;
-}
-
 static enum cli_exit get_answer(const struct cli *cli, const struct args *args,
                                 const struct client_response *response)
 {
-    if (args_has(args, ARGS_AT) && !history_support_honors_at(cli, response)) {
-        return CLI_REFUSED;
-    }
-    if (is_pointer_ignored(response)) {
-        return cli_fail(cli, CLI_REFUSED, "%s: --pointer needs a server newer than 0.4.0",
-                        response->node);
-    }
     if (client_is_key_missing(response)) {
         if (args_has(args, ARGS_RECURSE)) {
             fputs(args->json ? "[]\n" : "", cli->out); /* an empty prefix is not an error */
@@ -107,9 +86,6 @@ enum cli_exit cmd_kv_get(struct cli *cli, const struct args *args)
         return cli_fail(cli, CLI_USAGE, "--document needs --pointer");
     }
     struct call call = call_begin(cli, "GET", "/v1/kv/", args_operand(args, 0));
-    struct rk_buf headers;
-    rk_buf_init(&headers, HEADERS_SIZE_MAX);
-    call.response.headers = &headers;
     url_flags(&call.url, args);
     url_parameter(&call.url, "pointer", args->pointer);
     if (args_has(args, ARGS_DOCUMENT)) {
@@ -124,6 +100,5 @@ enum cli_exit cmd_kv_get(struct cli *cli, const struct args *args)
     if (result == CLI_DONE && args_has(args, ARGS_RECURSE)) {
         cli_omission_tell(cli, call.what, &call.response);
     }
-    rk_buf_done(&headers);
     return call_end(&call, result);
 }

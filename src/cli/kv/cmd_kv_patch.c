@@ -122,7 +122,7 @@ static enum cli_exit patch_send(struct patching *it, bool *ret_is_written)
     }
     url_number(&call.url, "cas", it->index);
     if (!call_send(&call)) {
-        return call_end(&call, kv_write_refused(&call));
+        return call_end(&call, call_refused(&call));
     }
     *ret_is_written = rk_bytes_has_prefix(rk_buf_bytes(&call.response.body), rk_bytes_of("true"));
     return call_end(&call, *ret_is_written ? call_print(&call, NULL) : CLI_DONE);

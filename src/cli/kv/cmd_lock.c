@@ -195,7 +195,7 @@ static enum lock_answer slot_take(struct waiting *waiting)
     return answer;
 }
 
-/* Without --limit, --try joins no queue, which could raise the feature level. It looks first, so that it does not overtake a waiter. */
+/* Without --limit, --try joins no queue. It looks first, so that it does not overtake a waiter. */
 static enum lock_answer attempt(struct waiting *waiting)
 {
     struct lock *lock = &waiting->lock;

@@ -43,20 +43,6 @@ static void lock_append(struct rk_buf *buf, const json_t *lock)
     }
 }
 
-/* An older server ignores the parameters, with a warning that would not help the user. */
-static json_t *locks_select(const json_t *locks, const char *prefix)
-{
-    json_t *selected = json_array();
-
-    for (size_t i = 0; i < json_array_size(locks); i++) {
-        json_t *lock = json_array_get(locks, i);
-        if (rk_bytes_has_prefix(reply_bytes(lock, "Key"), rk_bytes_of(prefix))) {
-            (void)json_array_append(selected, lock);
-        }
-    }
-    return selected;
-}
-
 enum cli_exit cmd_locks(struct cli *cli, const struct args *args)
 {
     const char *given = args->words_count > 1 ? args->words[1] : "";
@@ -65,7 +51,6 @@ enum cli_exit cmd_locks(struct cli *cli, const struct args *args)
 
     url_query(&call.url, "unheld");
     url_parameter(&call.url, "prefix", *prefix != '\0' ? prefix : NULL);
-    call.response.hides_warnings = true;
     const json_t *locks = call_fetch(&call);
     if (locks == NULL) {
         return call_end(&call, CLI_REFUSED);
@@ -73,14 +58,12 @@ enum cli_exit cmd_locks(struct cli *cli, const struct args *args)
     if (!json_is_array(locks)) {
         return call_end(&call, cli_fail(cli, CLI_REFUSED, "the response is not a list of locks"));
     }
-    json_t *selected = locks_select(locks, prefix);
     if (cli->json) {
-        (void)json_dumpf(selected, cli->out, JSON_COMPACT);
+        (void)json_dumpf(locks, cli->out, JSON_COMPACT);
         fputc('\n', cli->out);
     } else {
-        (void)reply_print_table(cli, "KEY\tSTATE\tSINCE\tSESSION\tNAME\n", selected, lock_append);
+        (void)reply_print_table(cli, "KEY\tSTATE\tSINCE\tSESSION\tNAME\n", locks, lock_append);
     }
-    json_decref(selected);
     cli_omission_tell(cli, call.what, &call.response);
     return call_end(&call, CLI_DONE);
 }

@@ -1,7 +1,6 @@
 /* dry_run.h -- predicts the effect of a write, and prints it as `kv sync --dry-run` does.
  *
- * A dry run sends no request that writes. In particular, it does not send the write with a parameter such as ?dry-run,
- * which an older server would ignore.
+ * A dry run sends no request that writes.
  *
  * Each function returns CLI_DONE if the write would succeed. Otherwise the cause is on cli->err. Except for an import, the
  * key is the command's first operand.

@@ -1,6 +1,5 @@
 #include "cli/kv/hotfix.h"
 
-#include "base/net/http_status.h"
 #include "cli/kv/kv_write.h"
 #include "cli/output.h"
 
@@ -84,10 +83,7 @@ enum cli_exit hotfix_send(struct call *listing, const struct args *args,
 enum cli_exit hotfix_permit(struct call *call)
 {
     if (!call_send(call)) {
-        return call->response.status == HTTP_STATUS_NOT_FOUND
-                   ? cli_fail(call->cli, CLI_REFUSED,
-                              "the server is too old for --now (nothing was written)")
-                   : call_refused(call);
+        return call_refused(call);
     }
     return json_array_size(call_json(call)) > 0
                ? CLI_DONE

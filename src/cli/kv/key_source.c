@@ -53,12 +53,6 @@ static bool on_element(void *context, struct rk_bytes element)
     if (!key_decode(&reading->decoder, element, &record) || record.key.size == 0) {
         return listing_fail(reading, "the response is not a list of entries");
     }
-    /* A node that does not send KeyBytes replaces each invalid byte with U+FFFD, which names another key. */
-    if (reading->decoder.key_json.size > 0 &&
-        memmem(record.key.data, record.key.size, "\xef\xbf\xbd", 3) != NULL) {
-        return listing_fail(reading, "a key is not valid UTF-8, and this node's version cannot "
-                                     "return such keys exactly: upgrade the node");
-    }
     return deliver(reading, &record);
 }
 

@@ -1,29 +1,16 @@
 #include "cli/kv/kv_write.h"
 
-#include "base/net/http_status.h"
-
 enum cli_exit kv_write_cas_fail(const struct cli *cli, const struct args *args)
 {
     return cli_fail(cli, CLI_REFUSED, "nothing was written: the modify index of %s is not %llu",
                     args_operand(args, 0), (unsigned long long)args->cas);
 }
 
-enum cli_exit kv_write_refused(const struct call *call)
-{
-    if (call->request.is_merge_patch && call->response.status == HTTP_STATUS_METHOD_NOT_ALLOWED) {
-        return cli_fail(call->cli, CLI_REFUSED,
-                        "%s: the server is too old: patches need a version newer than 0.4.0 "
-                        "(nothing was written)",
-                        call->response.node);
-    }
-    return call_refused(call);
-}
-
 enum cli_exit kv_write_send(struct call *call, const struct args *args)
 {
     url_flags(&call->url, args);
     if (!call_send(call)) {
-        return kv_write_refused(call);
+        return call_refused(call);
     }
     (void)call_print(call, NULL);
     /* The body is `false` if the condition did not hold. */

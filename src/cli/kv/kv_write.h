@@ -14,7 +14,5 @@ enum cli_exit kv_write_send(struct call *call, const struct args *args);
 
 /* Reports that the key in the first operand does not have the modify index of --cas. Returns CLI_REFUSED. */
 enum cli_exit kv_write_cas_fail(const struct cli *cli, const struct args *args);
-/* Reports why a write that was sent has failed. */
-enum cli_exit kv_write_refused(const struct call *call);
 
 #endif

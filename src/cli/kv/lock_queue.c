@@ -29,7 +29,6 @@ void lock_queue_leave(struct lock_queue *queue)
     pending_close(&queue->pending);
 }
 
-/* The path is not /v1/kv, because a server without queues would ignore the parameter and empty the key. */
 static void request_send(struct lock_queue *queue, struct lock *lock, uint64_t until_ms)
 {
     const uint64_t now_ms = rk_boottime_ms();
@@ -65,8 +64,8 @@ static bool has_body(const struct client_response *response, const char *text)
            rk_bytes_compare(input_trim(rk_buf_bytes(&response->body)), rk_bytes_of(text)) == 0;
 }
 
-/* A refusal that is not known here may come from a server without queues. If it has another cause, the plain attempt
- * meets that too. */
+/* If the queue refuses the session, for example at max-state-size, a plain attempt may still get the lock. Otherwise
+ * that attempt reports the cause. */
 static enum lock_answer response_take(struct lock_queue *queue, struct lock *lock)
 {
     struct client_response *response = &lock->call.response;

@@ -60,7 +60,6 @@ static void entry_count(struct lock_survey *survey, const struct lock *lock, con
     }
 }
 
-/* The keys are compared here too, because an older server ignores the parameters, with a warning. */
 bool lock_survey(struct lock *lock, uint32_t limit, bool only_slots, struct lock_survey *ret)
 {
     const char *name = lock->name + strspn(lock->name, "/");
@@ -73,9 +72,7 @@ bool lock_survey(struct lock *lock, uint32_t limit, bool only_slots, struct lock
     if (only_slots && name_size + LOCK_SLOTS_SUFFIX_SIZE <= RK_KEY_SIZE_MAX) {
         rk_buf_append_text(&lock->call.url, LOCK_SLOTS_FOLDER);
     }
-    lock->call.response.hides_warnings = true;
     const enum lock_answer answer = lock_send(lock);
-    lock->call.response.hides_warnings = false;
     const json_t *entries = call_json(&lock->call);
     for (size_t i = 0; i < json_array_size(entries); i++) {
         const json_t *entry = json_array_get(entries, i);

@@ -232,22 +232,15 @@ static bool limits_check(const struct inquiry *it)
     return fits;
 }
 
-/* An older server must not break the jobs that worked with it, but --strict never passes without a check. */
+/* A write goes on without the check, but --strict and --dry-run fail. */
 static bool failure_report(struct inquiry *it, const struct args *args)
 {
     const struct cli *cli = it->call.cli;
     struct client_response *response = &it->call.response;
-    const bool is_old = response->status == HTTP_STATUS_NOT_FOUND;
-    const bool may_go_on =
-        !args_has(args, ARGS_STRICT) && (is_old || !args_has(args, ARGS_DRY_RUN));
+    const bool may_go_on = !args_has(args, ARGS_STRICT, ARGS_DRY_RUN);
     const char *cause = "";
 
-    if (is_old && may_go_on && json_array_size(it->apps) == 0) {
-        return true;
-    }
-    if (is_old) {
-        cause = ": that needs a server newer than 0.3.0";
-    } else if (response->status == HTTP_STATUS_CONTENT_TOO_LARGE) {
+    if (response->status == HTTP_STATUS_CONTENT_TOO_LARGE) {
         cause = ": the changes to one app exceed max-request-size";
     } else {
         response->outcome = CLIENT_OUTCOME_NONE; /* the client treats every POST as a write */

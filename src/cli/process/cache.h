@@ -34,7 +34,7 @@ struct cache {
     FILE *err;
     const char *path;
     const char *source; /* the prefix or app, at most RK_KEY_SIZE_MAX bytes */
-    /* The cluster from which the data was read. "": unknown, as in the files of older versions. */
+    /* The cluster from which the data was read. "": the file does not name one. */
     char cluster[CLIENT_CLUSTER_ID_SIZE];
     const char *failure; /* why cache_load() failed */
     uint64_t age_s;      /* age of the file that it loaded */

@@ -78,14 +78,11 @@ static json_t *names_of(const struct listing_watch *watch, const json_t *entries
     return names;
 }
 
-/* Whether ACLs may hide more keys than in the previous listing. Older nodes send no X-Raftkv-Readable. */
+/* Whether ACLs may hide more keys than in the previous listing. */
 static bool may_hide_more(const struct listing_watch *watch)
 {
     const struct client_readable *now = &watch->answer.readable;
 
-    if (now->extent == CLIENT_READS_UNKNOWN) {
-        return watch->answer.omission != NULL;
-    }
     return now->extent == CLIENT_READS_SOME && strcmp(now->rules, watch->readable.rules) != 0;
 }
 
@@ -134,8 +131,8 @@ static bool share_a_name(const struct listing_watch *watch, const json_t *left, 
     return share;
 }
 
-/* Whether the response may come from a cluster other than the one from which `kept` was read. A node of an older
- * version names no cluster, but within one cluster the index of a listing never falls. */
+/* Whether the response may come from a cluster other than the one from which `kept` was read. A node that has
+ * not joined one names no cluster, but within one cluster the index of a listing never falls. */
 static bool may_be_other_cluster(const struct listing_watch *watch, const json_t *kept,
                                  const char *cluster)
 {

@@ -133,9 +133,7 @@ static void listing_note(struct proxy_checks *checks, uint32_t status, struct rk
 static void listing_take(struct proxy_checks *checks, const struct proxy_answer *answer,
                          uint64_t now_ms)
 {
-    const bool is_old_member = answer->status == HTTP_STATUS_OK &&
-                               *proxy_answer_header(answer, PROXY_LOCAL_HEADER) == '\0';
-    const uint32_t status = is_old_member ? HTTP_STATUS_CONFLICT : answer->status;
+    const uint32_t status = answer->status;
     const struct rk_bytes line = {answer->body.data, (uint32_t)proxy_answer_line_size(answer)};
 
     checks->is_current = status == HTTP_STATUS_OK;
@@ -148,9 +146,7 @@ static void listing_take(struct proxy_checks *checks, const struct proxy_answer 
         rules_set(checks);
         checks->probe_due_ms = 0;
     }
-    listing_note(checks, status,
-                 is_old_member ? rk_bytes_of("a member is too old for local checks") : line,
-                 now_ms);
+    listing_note(checks, status, line, now_ms);
 }
 
 static void report_send(struct proxy_checks *checks)

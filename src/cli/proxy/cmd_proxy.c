@@ -128,7 +128,7 @@ static uint32_t connections_max(void)
     return (uint32_t)rk_min_u64(CONNECTIONS_MAX, limit.rlim_cur / DESCRIPTORS_PER_CONNECTION);
 }
 
-/* `cluster join` passes the name in a file, so that 0.6.0 accepts the same command line. */
+/* `cluster join` passes the name in a file, because the unit has a fixed command line. */
 static const char *name_of(const struct args *args)
 {
     const char *name = args->node != NULL ? args->node : getenv("RAFTKV_PROXY_NODE");

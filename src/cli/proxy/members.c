@@ -77,7 +77,7 @@ static bool list_take(struct proxy_members *members, const json_t *status)
             listed |= member != NULL ? member->bit : 0;
         }
     }
-    /* Nodes up to 0.5.0 list nothing, which removes nobody. */
+    /* A list without a usable address removes nobody. */
     for (uint32_t i = 0; i < PROXY_MEMBERS_MAX && listed != 0; i++) {
         const bool is_listed = (listed & members->at[i].bit) != 0;
         has_changed |= members->at[i].is_listed != is_listed;

@@ -55,7 +55,7 @@ static void listing_ask(struct proxy_repair *repair)
     proxy_errand_start(repair->proxy, &repair->errand, &plan);
 }
 
-/* X-Raftkv-Readable is "all", or else "some" or "none" and the first resource that is restricted. Members of 0.6.0 omit it. */
+/* X-Raftkv-Readable is "all", or else "some" or "none" and the first resource that is restricted. Without ACLs it is absent. */
 static void listing_parse(struct proxy_listing *listing, const struct proxy_answer *answer)
 {
     const char *readable = proxy_answer_header(answer, "X-Raftkv-Readable");

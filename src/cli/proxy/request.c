@@ -375,7 +375,7 @@ char *proxy_request_target(const struct proxy_request *request, uint64_t elapsed
                   (struct rk_bytes){(const uint8_t *)original, (uint32_t)strcspn(original, "?")});
     node = request->takes_node && request->own_host != NULL ? request->own_host : node;
     node = request->other_host != NULL ? request->other_host : node;
-    if (node != NULL && *node != '\0') { /* an older member ignores PROXY_NODE_HEADER */
+    if (node != NULL && *node != '\0') {
         rk_buf_append_text(&target, "?node=");
         rk_percent_encode(rk_bytes_of(node), "", &target);
         separator = '&';

@@ -120,7 +120,7 @@ bool proxy_store_from_json(struct proxy_store *store, json_t *json, const char *
                            uint64_t now_ms)
 {
     json_t *entries = json_object_get(json, "registrations");
-    /* A file of 0.7.0 names no boot. */
+    /* A file that 0.7.0 stored names no boot. */
     const bool has_booted =
         *reply_text(json, "boot") != '\0' && strcmp(reply_text(json, "boot"), boot) != 0;
     const char *key = NULL;

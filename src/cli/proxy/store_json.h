@@ -1,4 +1,4 @@
-/* store_json.h -- converts the store to and from the JSON of its file, which 0.7.0 reads and writes too.
+/* store_json.h -- converts the store to and from the JSON of its file.
  *
  * docs/internals/proxy.md describes the fields. No function here does I/O. Thread: the main one. */
 #ifndef RK_CLI_PROXY_STORE_JSON_H

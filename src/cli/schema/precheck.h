@@ -21,7 +21,7 @@ struct precheck {
     bool is_stopped; /* a request failed, or enough violations were reported */
 };
 
-/* Reads the list of schemas. If the server does not provide it, as older versions do not, nothing is checked.
+/* Reads the list of schemas. If the server refuses that request, nothing is checked.
  * If the server is unavailable, the check fails. */
 void precheck_begin(struct precheck *check, const struct cli *cli);
 

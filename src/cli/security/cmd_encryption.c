@@ -216,9 +216,6 @@ static void file_warn(const struct cli *cli, const struct survey_row *row)
     if (row->encryption.is_file_world_readable) {
         cli_note(cli, "warning: the key file of %s is world-readable", row->name);
     }
-    if (row->encryption.has_file && !row->encryption.is_file_watched) {
-        cli_note(cli, "warning: %s runs a version that does not check its key file", row->name);
-    }
 }
 
 static enum cli_exit status_print(const struct cli *cli, const struct survey *survey,
@@ -277,10 +274,8 @@ static bool member_reencrypt(const struct cli *cli, const struct survey_row *row
         (void)fail(cli, name, row->why);
         return false;
     }
-    if (!row->encryption.is_file_watched) {
-        (void)fail(cli, name,
-                   row->encryption.has_file ? "its version does not support this command"
-                                            : "encryption-key-file is not set");
+    if (!row->encryption.has_file) {
+        (void)fail(cli, name, "encryption-key-file is not set");
         return false;
     }
     survey_row_url(row, "/v1/agent/reencrypt", url);

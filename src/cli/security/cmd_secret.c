@@ -25,8 +25,7 @@ static void losses_print(FILE *file, const json_t *losses)
 static void apps_print(const struct cli *cli, FILE *file, const json_t *apps)
 {
     if (apps == NULL) {
-        cli_note(cli, "warning: listing the apps that keep access to the prefix needs 'acl:write' "
-                      "and a server newer than 0.3.0");
+        cli_note(cli, "warning: listing the apps that keep access to the prefix needs 'acl:write'");
     } else if (json_array_size(apps) > 0) {
         fputs(
             "These apps have a layer with keys under the prefix. Until it is redefined, each can\n"

@@ -9,7 +9,6 @@
 #include "cli/reply.h"
 #include "cli/service/registration.h"
 #include "cli/service/service_row.h"
-#include "cli/warning.h"
 
 enum { CELL_SIZE = 1024, TABLE_SIZE_MAX = 64 << 20 };
 
@@ -108,7 +107,6 @@ enum cli_exit cmd_service_instances(struct cli *cli, const struct args *args)
 
     filters_append(&call.url, args);
     url_query(&call.url, "expanded");
-    warning_suppress("parameter \"expanded\" is ignored"); /* by older members */
     return listing_run(call, args, instances_print);
 }
 

@@ -433,8 +433,7 @@ static struct observation hand_over(struct instance *instance)
     return seen;
 }
 
-/* The condition closes the race with a successor that registers after the observation. Older servers ignore it,
- * and a cluster rejects it while some members are too old. */
+/* The condition closes the race with a successor that registers after the observation. */
 static bool deregister_own(struct instance *instance)
 {
     const struct client_response *answer = &instance->call.response;
@@ -449,10 +448,6 @@ static bool deregister_own(struct instance *instance)
     struct call *call = request_begin(instance, "PUT", DEREGISTRATION_PATH, instance->id);
     url_parameter(&call->url, "check-notes", instance->notes);
     (void)call_send(call);
-    if (seen.owner == OWNER_SELF && answer->status == HTTP_STATUS_INTERNAL_SERVER_ERROR &&
-        !client_may_pass(answer)) {
-        (void)put_empty(instance, DEREGISTRATION_PATH, instance->id);
-    }
     return answer->status == HTTP_STATUS_OK || answer->status == HTTP_STATUS_NOT_FOUND ||
            answer->status == HTTP_STATUS_CONFLICT;
 }

@@ -28,7 +28,7 @@ struct instance {
     uint64_t registered_ms; /* time of the last successful registration */
     /* X-Raftkv-Sequence of TTL updates and reports; 0: none. The caller raises it for each change. */
     uint64_t sequence;
-    /* The last one that the cluster has confirmed; old clusters confirm none. */
+    /* The last one that the cluster has confirmed. */
     uint64_t stored_sequence;
     uint64_t restored_index; /* of the last restore since which it has registered */
     json_t

@@ -91,7 +91,7 @@ bool service_node_is_unknown(const struct cli *cli, const char *node)
         rk_ip_parse(node, strlen(node), address)
             ? strcmp(found, node) != 0 && !is_address_of_proxy(cli, node)
             : rk_bytes_has_prefix(rk_buf_bytes(&call.response.body), rk_bytes_of("null"));
-    /* Scripts for 0.6.0 may rely on the command succeeding with a proxy's default token. */
+    /* A proxy's default token may not see the node. */
     const bool is_unknown =
         is_read && is_absent && call.response.omission == NULL && !call.response.had_proxy_token;
     call_done(&call);

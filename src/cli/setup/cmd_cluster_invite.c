@@ -107,15 +107,6 @@ static bool members_fetch(struct invite *invite, const struct args *args)
                  "file must hold both CAs",
                  args->ca != NULL ? args->ca : invite->ca.text);
     }
-    for (size_t i = 0; i < json_array_size(invite->members); i++) {
-        json_t *member = json_array_get(invite->members, i);
-        char client[INVITATION_ADDRESS_SIZE];
-        char peer[INVITATION_ADDRESS_SIZE];
-        reply_take_text(member, "client_address", client, sizeof(client));
-        reply_take_text(member, "peer_address", peer, sizeof(peer));
-        address_resolve_wildcard(client, peer); /* version 0.5.0 advertises it */
-        (void)json_object_set_new(member, "client_address", json_string(client));
-    }
     return invite->members != NULL;
 }
 
@@ -362,42 +353,11 @@ static bool service_grant(struct site *site, const char *service, json_t *token)
         token);
 }
 
-/* An older member would apply a group's policy to members. */
-static bool member_check_prefixes(const struct invite *invite, const json_t *member)
-{
-    char name[RK_NODE_NAME_SIZE_MAX + 1];
-    char address[NODES_URL_SIZE];
-    char url[NODES_URL_SIZE + 32];
-    char reason[400] = "it runs an older version";
-
-    reply_take_text(member, "name", name, sizeof(name));
-    reply_take_text(member, "client_address", address, sizeof(address));
-    (void)snprintf(url, sizeof(url), "https://%s/v1/acl/machine", address);
-    struct call call = call_begin(invite->site.cli, "PUT", url, NULL);
-    if (!requests_send(&call, json_pack("{sb}", "HostPrefixes", true)) &&
-        call.response.status != HTTP_STATUS_BAD_REQUEST) {
-        requests_describe(&call, reason, sizeof(reason));
-    }
-    const bool is_supported = reply_is_true(call_json(&call), "HostPrefixes");
-    call_done(&call);
-    if (!is_supported) {
-        cli_note(invite->site.cli,
-                 "every member must support --host-prefix, but %s does not confirm that: %s", name,
-                 reason);
-    }
-    return is_supported;
-}
-
 static bool group_grant(struct invite *invite, const char *prefix, json_t *token)
 {
     char name[2 * RK_NODE_NAME_SIZE_MAX];
     char rules[4 * RK_NODE_NAME_SIZE_MAX];
 
-    for (size_t i = 0; i < json_array_size(invite->members); i++) {
-        if (!member_check_prefixes(invite, json_array_get(invite->members, i))) {
-            return false;
-        }
-    }
     (void)snprintf(name, sizeof(name), PROXY_GROUP_POLICY "%.*s%08x", (int)strcspn(prefix, "."),
                    prefix, rk_crc32c(0, prefix, strlen(prefix)));
     (void)snprintf(rules, sizeof(rules),

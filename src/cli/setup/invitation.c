@@ -171,7 +171,7 @@ static bool begins_with(struct rk_bytes text, const char *prefix)
     return text.size >= strlen(prefix) && memcmp(text.data, prefix, strlen(prefix)) == 0;
 }
 
-/* Older versions would ignore these fields, and for example give all machines of a group one name. */
+/* The format number is the lowest that has all fields of the invitation. */
 static const char *version_of(struct rk_bytes body)
 {
     if (begins_with(body, "{\"LocalChecks\"")) {

@@ -39,7 +39,7 @@ static long claim_send(struct claim *claim, const char *node, const char *wanted
     return status;
 }
 
-/* "" asks for the machine's address. Returns the final status, or 0 after an error. An older member responds with 400. */
+/* "" asks for the machine's address. Returns the final status, or 0 after an error. */
 static long claim_run(struct claim *claim, const char *wanted)
 {
     const struct nodes *nodes = &claim->site->cli->nodes;
@@ -49,25 +49,15 @@ static long claim_run(struct claim *claim, const char *wanted)
         return HTTP_STATUS_CONFLICT;
     }
     do {
-        bool has_old = false;
-        bool has_new = false;
         for (uint32_t i = 0; i < nodes->count; i++) {
             long status = PROXY_CLAIM_CONTINUES;
             for (int step = 0; step < 3 && status == PROXY_CLAIM_CONTINUES; step++) {
                 status = claim_send(claim, nodes->urls[i], wanted);
             }
-            if (status == HTTP_STATUS_BAD_REQUEST) {
-                has_old = true;
-            } else if (status == PROXY_CLAIM_CONTINUES || status >= HTTP_STATUS_TOO_MANY_REQUESTS) {
-                has_new = true;
-            } else if (status != 0) {
+            if (status != 0 && status != PROXY_CLAIM_CONTINUES &&
+                status < HTTP_STATUS_TOO_MANY_REQUESTS) {
                 return status;
             }
-        }
-        if (has_old && !has_new) {
-            (void)snprintf(claim->reason, sizeof(claim->reason),
-                           "the members run an older version");
-            return HTTP_STATUS_BAD_REQUEST;
         }
     } while (site_wait(claim->site, "the cluster to accept the machine's name: %s", claim->reason));
     return 0;

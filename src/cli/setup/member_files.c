@@ -80,7 +80,8 @@ static const char *host_fault(const char *host)
     return fault;
 }
 
-void address_resolve_wildcard(char address[INVITATION_ADDRESS_SIZE], const char *other)
+/* Replaces a wildcard host in `address` with the host of the address `other`. */
+static void address_resolve_wildcard(char address[INVITATION_ADDRESS_SIZE], const char *other)
 {
     const char *colon = strrchr(address, ':');
     const char *host_end = strrchr(other, ':');

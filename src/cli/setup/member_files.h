@@ -29,9 +29,6 @@ bool member_files_create(struct site *site, const struct invitation *invitation,
 /* Installs the DNS token, which a reload applies. A node that did not have one needs a restart. */
 bool member_files_enable_dns(const struct site *site, const char *host, const char *secret);
 
-/* Replaces a wildcard host in `address` with the host of the address `other`. */
-void address_resolve_wildcard(char address[INVITATION_ADDRESS_SIZE], const char *other);
-
 /* Return the node's client and peer addresses according to raftkv.conf. */
 void member_files_address(const struct site *site, char ret[INVITATION_ADDRESS_SIZE]);
 void member_files_peer_address(const struct site *site, char ret[INVITATION_ADDRESS_SIZE]);

@@ -27,9 +27,7 @@ static json_t *page_fetch(struct call *call, struct rk_bytes key, bool is_folder
         return json_array();
     }
     json_t *page = reply_parse(response);
-    /* A node that has no history ignores the parameter, and responds with the live keys. */
-    if (!json_is_array(page) ||
-        (json_array_size(page) > 0 && json_object_get(json_array_get(page, 0), "Cause") == NULL)) {
+    if (!json_is_array(page)) {
         json_decref(page);
         return NULL;
     }
@@ -55,15 +53,15 @@ bool history_scan(struct call *call, struct rk_bytes key, bool is_folder,
     return true;
 }
 
-bool history_scan_is_unsupported(const struct call *call)
+bool history_scan_is_disabled(const struct call *call)
 {
-    return call->response.status == HTTP_STATUS_CONFLICT || call->response.status == HTTP_STATUS_OK;
+    return call->response.status == HTTP_STATUS_CONFLICT;
 }
 
 void history_scan_failure_report(const struct call *call)
 {
     if (call->response.status == HTTP_STATUS_OK) {
-        cli_note(call->cli, "%s: the node's version has no key history", call->response.node);
+        cli_note(call->cli, "%s: the response is not a list of versions", call->response.node);
     } else {
         (void)cli_refused(call->cli, call->cli->what, &call->response);
     }

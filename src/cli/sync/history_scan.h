@@ -17,8 +17,8 @@ struct call history_scan_begin(const struct cli *cli);
 RK_MUST_USE bool history_scan(struct call *call, struct rk_bytes key, bool is_folder,
                               bool (*visit)(void *context, json_t *version), void *context);
 
-/* After a failed scan: whether the history is disabled, or the node's version has none. */
-bool history_scan_is_unsupported(const struct call *call);
+/* After a failed scan: whether the history is disabled. */
+bool history_scan_is_disabled(const struct call *call);
 void history_scan_failure_report(const struct call *call);
 
 bool history_has_cause(const json_t *version, const char *cause);

@@ -207,7 +207,7 @@ static void searches_conclude(const struct reader *reader, const struct cli *cli
 
 static void failure_report(const struct cli *cli, const struct call *call, bool keeps)
 {
-    if (history_scan_is_unsupported(call) && !keeps) {
+    if (history_scan_is_disabled(call) && !keeps) {
         return;
     }
     history_scan_failure_report(call);

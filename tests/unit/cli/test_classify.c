@@ -9,7 +9,7 @@ static const struct {
     uint32_t status;
     enum error_code code;
     const char *text;
-} old_errors[] = {
+} text_errors[] = {
     {400, ERROR_TLS_REQUIRED, "Client sent an HTTP request to an HTTPS server: use https://"},
     {426, ERROR_TLS_REQUIRED, "plain HTTP to a node with peer-tls = require"},
     {401, ERROR_ACL_DISABLED, "ACL support disabled"},
@@ -50,14 +50,14 @@ static const struct {
     {0, ERROR_NONE, ""},
 };
 
-START_TEST(text_of_an_older_server_has_a_code)
+START_TEST(text_without_a_stated_code_is_classified)
 {
     struct client_response response;
 
     client_response_init(&response);
-    response.status = old_errors[_i].status;
-    rk_buf_append_text(&response.body, old_errors[_i].text);
-    ck_assert_int_eq(classify_error(&response), old_errors[_i].code);
+    response.status = text_errors[_i].status;
+    rk_buf_append_text(&response.body, text_errors[_i].text);
+    ck_assert_int_eq(classify_error(&response), text_errors[_i].code);
     client_response_done(&response);
 }
 END_TEST
@@ -93,8 +93,8 @@ END_TEST
 
 TEST_SUITE(classify)
 {
-    tcase_add_loop_test(tcase, text_of_an_older_server_has_a_code, 0,
-                        sizeof(old_errors) / sizeof(old_errors[0]));
+    tcase_add_loop_test(tcase, text_without_a_stated_code_is_classified, 0,
+                        sizeof(text_errors) / sizeof(text_errors[0]));
     tcase_add_loop_test(tcase, only_the_404_for_a_key_means_a_missing_key, 0,
                         sizeof(not_found) / sizeof(not_found[0]));
 }

@@ -6,7 +6,9 @@
 
 #define OK      ANSWER("200")
 #define PROGRAM "--", "sh", "-c", "read line"
-#define APP     "HTTP/1.1 200 OK\r\nX-Raftkv-App-Version-Id: 1\r\nX-Raftkv-App-Service: web\r\n\r\n{}"
+#define APP                                                                          \
+    "HTTP/1.1 200 OK\r\nX-Raftkv-App-Version-Id: 1\r\nX-Raftkv-App-Service: web\r\n" \
+    "X-Raftkv-App-Env-Layers: 0\r\n\r\n{}"
 
 START_TEST(backoff_covers_the_upper_half_of_a_doubling_delay)
 {

@@ -24,7 +24,6 @@ enum {
     CHECK_INTERVAL_MIN_MS = 1000, /* the cluster runs no check more often */
     FIRST_CHECK_MAX_MS = 15 * 1000,
     REPEATS_BEFORE_LOG = 3,
-    BASIC_MS = 60 * 1000,  /* after which the node may have been upgraded */
     SOURCE_SIZE_MAX = 512, /* the cluster keeps no more */
 };
 
@@ -35,9 +34,6 @@ struct scraper {
     struct rk_bytes check_paths[ARGS_REPEATS_MAX];
     struct exporter *exporter;
     pthread_t thread;
-    bool has_warned_unsupported;
-    bool has_written_details;
-    uint64_t basic_until_ms; /* until then, heartbeats have only the fields of release 0.4.0 */
 
     /* Only the scraper's thread uses these fields. */
     uint64_t read_ms;       /* of the last scrape that went into the tally */
@@ -350,9 +346,7 @@ static void traffic_write(const struct scraper *scraper, bool has_source, struct
     rk_json_member_u64(json, "Errors", counts->errors);
     rk_json_name(json, "Seconds");
     rk_json_number(json, rk_bytes_of(seconds));
-    if (scraper->has_written_details) {
-        details_write(scraper, has_source, json);
-    }
+    details_write(scraper, has_source, json);
     rk_json_object_end(json);
 }
 
@@ -364,32 +358,11 @@ void scraper_write(struct scraper *scraper, struct rk_json *json)
     (void)pthread_mutex_lock(&scraper->mutex);
     const bool is_fresh = rk_boottime_ms() < scraper->fresh_until_ms;
     const bool has_problem = scraper->kind == DESCRIPTION_PROBLEM;
-    scraper->has_written_details =
-        (is_fresh || has_problem) && rk_boottime_ms() >= scraper->basic_until_ms;
     /* A failed scrape is no problem while the previous counts are still fresh. */
-    if (is_fresh || scraper->has_written_details) {
+    if (is_fresh || has_problem) {
         traffic_write(scraper, scraper->source.size > 0 && is_fresh != has_problem, json);
     }
     (void)pthread_mutex_unlock(&scraper->mutex);
-}
-
-bool scraper_drop_details(struct scraper *scraper)
-{
-    if (scraper == NULL || !scraper->has_written_details) {
-        return false;
-    }
-    scraper->basic_until_ms = rk_boottime_ms() + BASIC_MS;
-    return true;
-}
-
-void scraper_warn_unsupported(struct scraper *scraper)
-{
-    if (scraper != NULL && !scraper->has_warned_unsupported) {
-        scraper->has_warned_unsupported = true;
-        fprintf(scraper->err,
-                "raftkv: app run: warning: --metrics has no effect until every member "
-                "of the cluster runs RaftKV 0.4.0 or later\n");
-    }
 }
 
 void scraper_close(struct scraper *scraper)

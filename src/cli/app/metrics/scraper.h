@@ -22,10 +22,6 @@ RK_MUST_USE bool scraper_open(const struct args *args, FILE *err, struct scraper
 void scraper_follow(struct scraper *scraper, uint64_t applied_ms);
 /* Writes the heartbeat's "Traffic" field into an open object, unless the counts are late for no known reason. */
 void scraper_write(struct scraper *scraper, struct rk_json *json);
-/* Leaves out the fields that release 0.4.0 refuses, for a while. Returns whether the last heartbeat had any. */
-bool scraper_drop_details(struct scraper *scraper);
-/* Warns once that the cluster does not accept request counts. */
-void scraper_warn_unsupported(struct scraper *scraper);
 void scraper_close(struct scraper *scraper);
 
 #endif

@@ -129,9 +129,6 @@ static bool version_complete(struct feed *feed, struct version *version)
         return true;
     }
     client_header(&feed->call.response, "X-Raftkv-App-Env-Layers:", env_layers, sizeof(env_layers));
-    if (env_layers[0] == '\0') { /* the node runs 0.3.0 */
-        return true;
-    }
     if (env_layers[0] != '0' && delivery_format(feed->args) == APP_FORMAT_ENV &&
         !env_names_read(feed, version)) {
         return false;
@@ -163,7 +160,7 @@ static bool offer_take(struct feed *feed, bool is_of_instance)
     client_header(response, "X-Raftkv-App-Candidate:", candidate, sizeof(candidate));
     feed->has_candidate = candidate[0] != '\0';
     client_header(response, "X-Raftkv-App-Needs-Start:", needs_start, sizeof(needs_start));
-    feed->needs_start = strcmp(needs_start, "false") != 0; /* a 0.4.0 node does not tell */
+    feed->needs_start = strcmp(needs_start, "false") != 0;
     const bool is_known = version_is(&feed->offered, &version);
     const enum feed_turn turn = is_of_instance ? turn_of(response, stage) : FEED_UNKNOWN;
     feed->may_lack_report = feed->may_lack_report || (turn == FEED_WAIT && feed->turn != FEED_WAIT);

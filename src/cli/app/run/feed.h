@@ -9,7 +9,7 @@
 
 enum feed_turn {
     FEED_UNKNOWN,   /* the offer is from the cache, or was not read for this instance */
-    FEED_UNPACED,   /* the app has no policy, or the cluster is too old to give turns */
+    FEED_UNPACED,   /* the app has no policy */
     FEED_CANDIDATE, /* a running rollout has chosen the instance */
     FEED_NOW,       /* the cluster may have decided this from an outdated report */
     FEED_WAIT,      /* the program must keep running */

@@ -50,7 +50,7 @@ static bool file_add(struct file_set *set, const char *path, struct rk_buf *why)
     if (set->args->writes.count > 0) {
         return write_fail(why, path, "another `app run` writes it; give each copy its own files");
     }
-    /* Version 0.3.0 let copies share a --file, so they must still start. */
+    /* Without --write, the manual promises only a warning. */
     fprintf(set->err,
             "raftkv: app run: warning: another `app run` writes %s, so the program may read that "
             "copy's version; give each copy its own file\n",

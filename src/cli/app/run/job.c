@@ -2,7 +2,6 @@
 #include <inttypes.h>
 
 #include "base/clock.h"
-#include "base/net/http_status.h"
 #include "cli/app/run/wrapper.h"
 
 enum { OUTCOME_MS = 15 * 1000, OUTCOME_RETRY_MS = 250 };
@@ -104,18 +103,6 @@ static int stable_run(struct wrapper *wrapper)
     return status;
 }
 
-static void old_server_warn(const struct wrapper *wrapper)
-{
-    const struct client_response *response = &wrapper->feed.call.response;
-    char env_layers[8]; /* every later release sends this header */
-
-    client_header(response, "X-Raftkv-App-Env-Layers:", env_layers, sizeof(env_layers));
-    if (response->status == HTTP_STATUS_OK && env_layers[0] == '\0') {
-        cli_note(wrapper->child.cli, "warning: the server is too old to give a candidate to a job, "
-                                     "so this run uses the stable version");
-    }
-}
-
 int job_run(struct wrapper *wrapper)
 {
     struct instance *instance = &wrapper->presence.heartbeat.instance;
@@ -123,7 +110,6 @@ int job_run(struct wrapper *wrapper)
     char id[INSTANCE_NAME_SIZE];
     int status = CLI_USAGE;
 
-    old_server_warn(wrapper);
     /* Runs may overlap on one host. */
     (void)snprintf(id, sizeof(id), "job-%016" PRIx64, rk_random_u64());
     args.id = id;

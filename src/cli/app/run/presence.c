@@ -17,7 +17,7 @@ enum {
     STALE_MAX_MS = 15 * 1000,
     FLUSH_MS = 5000,
     FLUSH_POLL_MS = 50,
-    BEAT_RETRY_TTLS = 4, /* limits the time until an upgrade of the cluster is noticed */
+    BEAT_RETRY_TTLS = 4, /* longest pause after a refused or failed heartbeat */
     TRAFFIC_MS = 5000,   /* longest interval between request counts */
     REFUSALS_BEFORE_LOG = 3,
     BEAT_GAP_MS = 100, /* time for the event loop between two heartbeats that wait */
@@ -87,7 +87,7 @@ void presence_set_up(struct presence *presence, uint64_t up_ms)
     presence->up_ms = up_ms;
 }
 
-/* A heartbeat or a numbered TTL update resets the probes. Below feature level 10, the instance waits for
+/* A heartbeat or a numbered TTL update resets the probes. If neither is confirmed, the instance waits for
  * their next run instead. Removing them would be quicker, but a full cluster would refuse to register them again. */
 void presence_set_restarted(struct presence *presence)
 {
@@ -220,8 +220,7 @@ static void refusals_report(struct presence *presence)
     if (count == 0 && presence->has_logged_refusal) {
         presence->has_logged_refusal = false;
         cli_note(call->cli, "the cluster accepts heartbeats again");
-    } else if (count >= REFUSALS_BEFORE_LOG && !presence->has_logged_refusal &&
-               !report_is_unsupported(presence)) {
+    } else if (count >= REFUSALS_BEFORE_LOG && !presence->has_logged_refusal) {
         presence->has_logged_refusal = true;
         call->response.outcome = CLIENT_OUTCOME_NONE; /* omit the advice to check or retry */
         (void)cli_refused(call->cli, "app run: warning: the cluster keeps refusing heartbeats",

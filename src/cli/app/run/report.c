@@ -56,7 +56,7 @@ static void beat_write(const struct presence *presence, struct rk_json *json)
     rk_json_member_text(json, "Output", instance->failure != NULL ? instance->failure : "");
     rk_json_member_text(json, "TTL", "1m"); /* with Check, this only limits ?wait */
     rk_json_member_text(json, "Received", presence->feed->offered.id);
-    /* If the number were always sent, an upgrade or a restore would reset the probes of a healthy program. */
+    /* If the number were always sent, a restore would reset the probes of a healthy program. */
     if (presence->stale_until_ms != 0) {
         rk_json_member_u64(json, "Restarts", presence->restarts);
     }
@@ -74,7 +74,7 @@ static void item_append(struct rk_buf *header, const char *name, const char *id)
     }
 }
 
-/* These facts travel in a header, because a 0.4.0 node refuses unknown fields. The caller frees `header`. */
+/* Returns the header that describes the starts and exits of the program. The caller frees `header`. */
 static const char *process_header(const struct presence *presence, struct rk_buf *header)
 {
     rk_buf_init(header, PROCESS_HEADER_SIZE);
@@ -85,16 +85,6 @@ static const char *process_header(const struct presence *presence, struct rk_buf
     item_append(header, "reverted", presence->reverted);
     rk_buf_append_byte(header, '\0');
     return (const char *)header->data;
-}
-
-bool report_is_unsupported(const struct presence *presence)
-{
-    const struct client_response *response = &presence->heartbeat.instance.call.response;
-    char support[8];
-
-    client_header(response, "X-Raftkv-Heartbeat:", support, sizeof(support));
-    return support[0] == '\0' && (response->status == HTTP_STATUS_NOT_FOUND ||
-                                  response->status == HTTP_STATUS_NOT_IMPLEMENTED);
 }
 
 /* The feed reads a new version itself, because it also needs the turn and the rules of the merge. */
@@ -113,7 +103,7 @@ static enum beat_result beat_send(struct call *call, struct presence *presence)
                                                                             : BEAT_COUNTED;
 }
 
-static enum beat_result beat_try(struct presence *presence, uint64_t wait_ms)
+enum beat_result report_beat(struct presence *presence, uint64_t wait_ms)
 {
     struct instance *instance = &presence->heartbeat.instance;
     struct call *call =
@@ -136,20 +126,6 @@ static enum beat_result beat_try(struct presence *presence, uint64_t wait_ms)
     call->request.header = NULL;
     rk_buf_done(&header);
     rk_buf_done(&body);
-    return result;
-}
-
-enum beat_result report_beat(struct presence *presence, uint64_t wait_ms)
-{
-    enum beat_result result = beat_try(presence, wait_ms);
-
-    if (presence->heartbeat.instance.call.response.status == HTTP_STATUS_BAD_REQUEST &&
-        scraper_drop_details(presence->scraper)) {
-        result = beat_try(presence, wait_ms);
-    }
-    if (report_is_unsupported(presence)) {
-        scraper_warn_unsupported(presence->scraper);
-    }
     return result;
 }
 

@@ -1,7 +1,7 @@
 /* report.h -- sends the state in struct presence, as a report or as a heartbeat.
  *
  * A heartbeat replaces four requests: the check of the owner, the TTL update, the report and the wait for a version. It never
- * registers the instance, because `app run` must be able to exchange its ID with a 0.3.0 process (instance.h).
+ * registers the instance, because two runs with the same ID hand the registration over themselves (instance.h).
  *
  * Thread: the main one. The response is in the instance's call. */
 #ifndef RK_CLI_APP_RUN_REPORT_H
@@ -13,7 +13,7 @@ enum beat_result {
     BEAT_COUNTED,
     BEAT_NEW_OFFER, /* counted, and the feed is out of date */
     BEAT_FAILED,    /* for a cause that may pass */
-    BEAT_REFUSED,   /* for example, the cluster is too old or the registration is not this run's */
+    BEAT_REFUSED,   /* for example, the registration is not this run's */
 };
 
 bool report_send(struct presence *presence);
@@ -21,7 +21,5 @@ bool report_send(struct presence *presence);
 enum beat_result report_beat(struct presence *presence, uint64_t wait_ms);
 /* Returns the Retry-After of the last response, up to a minute, or 0 unless its status is 429. */
 uint64_t report_retry_after_ms(const struct presence *presence);
-/* Whether the last heartbeat failed because the cluster is too old for heartbeats. */
-bool report_is_unsupported(const struct presence *presence);
 
 #endif

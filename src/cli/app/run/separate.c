@@ -42,13 +42,6 @@ bool separate_send_updates(struct presence *presence)
         presence->is_registration_due = true;
         is_sent = updates_try(presence);
     }
-    /* A 0.3.0 leader at max-state-size accepts only a report that does not grow. */
-    if (!is_sent && call->response.status == HTTP_STATUS_INTERNAL_SERVER_ERROR &&
-        !client_may_pass(&call->response) && !presence->is_registration_due &&
-        presence->detail[0] != '\0') {
-        presence->detail[0] = '\0';
-        is_sent = report_update(presence);
-    }
     presence->is_refused = !is_sent && !client_may_pass(&call->response);
     if (presence->is_refused && !was_refused) {
         call->response.outcome = CLIENT_OUTCOME_NONE; /* omit the advice to check or retry */

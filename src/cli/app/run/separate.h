@@ -1,7 +1,6 @@
 /* separate.h -- sends the state in struct presence as separate registrations, reports and TTL updates.
  *
- * This is the only protocol of 0.3.0. With newer clusters, it repairs a registration whose heartbeats are refused, and renews the
- * TTL while a report is held back.
+ * These requests repair a registration whose heartbeats are refused, and renew the TTL while a report is held back.
  *
  * Thread: the main one. Both functions return whether they succeeded. The response is in the instance's call. */
 #ifndef RK_CLI_APP_RUN_SEPARATE_H

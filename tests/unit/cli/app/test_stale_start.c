@@ -10,7 +10,8 @@
 #define VERSION_JSON(cluster, number)                                                   \
     "HTTP/1.1 200 OK\r\nX-Raftkv-Cluster: " cluster "\r\nX-Raftkv-App-Version: " number \
     "\r\nX-Raftkv-App-Version-Id: " cluster "-" number                                  \
-    "\r\nX-Raftkv-App-Service: shop\r\nX-Raftkv-App-Stage: stable\r\n\r\n{\"v\":\"member\"}"
+    "\r\nX-Raftkv-App-Service: shop\r\nX-Raftkv-App-Env-Layers: 0"                      \
+    "\r\nX-Raftkv-App-Stage: stable\r\n\r\n{\"v\":\"member\"}"
 
 /* The cache has version 10 of the cluster 0a. */
 static const struct {

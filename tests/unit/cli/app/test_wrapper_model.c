@@ -61,7 +61,7 @@ static struct world {
     uint64_t ready_ms;
     uint64_t last_ready_ms;
     struct child *child;
-    uint32_t upgrade_event; /* the heartbeat route exists from this event on */
+    uint32_t repair_event; /* heartbeats are refused until this event */
     bool is_deregistered;
     uint64_t updated_ms; /* last attempt to update the TTL check */
     uint64_t sequence;
@@ -392,7 +392,7 @@ static void event_draw(void)
 
 static void idle_requests_verify(void)
 {
-    if (world.events < world.upgrade_event) {
+    if (world.events < world.repair_event) {
         REQUIRE(world.beats <= 3);
         return;
     }
@@ -466,8 +466,8 @@ static uint32_t beat_answer(const json_t *body, uint64_t wait_ms, struct rk_buf 
     if (world.child == NULL) { /* not registered yet */
         return 409;
     }
-    if (!world.is_cut_off && (world.events < world.upgrade_event || world.is_deregistered)) {
-        return world.events < world.upgrade_event ? 501 : 409;
+    if (!world.is_cut_off && (world.events < world.repair_event || world.is_deregistered)) {
+        return world.events < world.repair_event ? 501 : 409;
     }
     update_attempt();
     if (world.is_cut_off) {
@@ -515,7 +515,7 @@ static void world_run(int seed, void (*event_next)(void))
     const char *words[] = {"raftkv",    "app",        "run",        "shop",
                            "--port=80", "--pristine", "--drain=2s", "--check=cmd:check",
                            "--",        "program",    NULL};
-    const uint32_t upgrade_events[] = {0, EVENTS / 2, UINT32_MAX};
+    const uint32_t repair_events[] = {0, EVENTS / 2, UINT32_MAX};
     FILE *null = fopen("/dev/null", "r+e");
     struct cli cli = {.in = null, .out = null, .err = null};
 
@@ -528,7 +528,7 @@ static void world_run(int seed, void (*event_next)(void))
                            .offered = 1,
                            .critical_ms = 1,
                            .updated_ms = 1000,
-                           .upgrade_event = upgrade_events[seed % 3],
+                           .repair_event = repair_events[seed % 3],
                            .ready_ms = UINT64_MAX};
     rk_prng_seed(&world.prng, (uint64_t)seed);
     const int count = (int)(sizeof(words) / sizeof(words[0])) - 1;

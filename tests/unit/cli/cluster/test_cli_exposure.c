@@ -107,21 +107,8 @@ START_TEST(newcomer_that_was_not_asked_is_not_taken_for_closed)
 }
 END_TEST
 
-START_TEST(member_that_does_not_check_its_key_file_is_named)
-{
-    cluster_start(KEY_FILE("n1", "\"usable\":true"), KEYED("n2", "1", ""));
-    ck_assert_int_eq(RUN("encryption", "status"), CLI_DONE);
-    warning_expect(err_text, "warning: ", "n2 runs a version that does not check");
-    ck_assert_contains(out_text, "Older backups still need");
-    ck_assert_int_eq(RUN("encryption", "reencrypt"), CLI_INCOMPLETE);
-    warning_expect(err_text, "reencrypt: ", "n2: its version does not support");
-    cluster_stop();
-}
-END_TEST
-
 void exposure_tests_add(TCase *tcase)
 {
     tcase_add_loop_test(tcase, more_open_member_is_named, 0, sizeof(pairs) / sizeof(pairs[0]));
     tcase_add_loop_test(tcase, newcomer_that_was_not_asked_is_not_taken_for_closed, 0, 2);
-    tcase_add_test(tcase, member_that_does_not_check_its_key_file_is_named);
 }

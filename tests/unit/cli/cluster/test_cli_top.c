@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "api/findings/rules.h"
+#include "cli/cluster/comparisons.h"
 #include "cli/cluster/overview.h"
 #include "cli/progress.h"
 #include "unit/cli/cli_process.h"
@@ -22,7 +23,7 @@ static const struct {
      "n2 has diverged from the other members: its state differs at entry 7.", 0},
 };
 
-START_TEST(follower_of_an_older_leader_is_judged_by_the_member_list)
+START_TEST(member_list_stands_in_for_the_findings_of_the_leader)
 {
     static const struct survey survey = {
         .rows = {{.id = 1, .name = "n1", .membership = "voter"},
@@ -45,6 +46,22 @@ START_TEST(follower_of_an_older_leader_is_judged_by_the_member_list)
                      followers[_i].problem);
     ck_assert_int_eq(overview.spare_voters, followers[_i].spare_voters);
     json_decref(all);
+}
+END_TEST
+
+START_TEST(members_with_different_versions_are_named)
+{
+    static const struct survey survey = {.rows = {{.id = 1, .name = "n1", .version = "0.10.0"},
+                                                  {.id = 2, .name = "n2", .version = "0.9.0"}},
+                                         .rows_count = 2};
+    static const struct reports reports;
+    static struct findings findings;
+
+    findings_clear(&findings);
+    comparisons_check(&survey, &reports, 0, &findings);
+    ck_assert_uint_eq(findings.count, 1);
+    ck_assert(finding_is(&findings.items[0], FINDING_VERSIONS_DIFFER));
+    ck_assert_contains(findings.items[0].evidence, "0.10.0 on n1, 0.9.0 on n2");
 }
 END_TEST
 
@@ -223,10 +240,11 @@ END_TEST
 
 void top_tests_add(TCase *tcase)
 {
-    tcase_add_loop_test(tcase, follower_of_an_older_leader_is_judged_by_the_member_list, 0,
+    tcase_add_loop_test(tcase, member_list_stands_in_for_the_findings_of_the_leader, 0,
                         sizeof(followers) / sizeof(followers[0]));
     tcase_add_loop_test(tcase, slow_disk_comes_first_only_if_it_explains_the_outage, 0,
                         sizeof(outages) / sizeof(outages[0]));
+    tcase_add_test(tcase, members_with_different_versions_are_named);
     tcase_add_test(tcase, slow_disk_of_a_ready_member_is_the_first_warning);
     tcase_add_test(tcase, worst_comes_first_and_maintenance_is_no_problem);
     tcase_add_test(tcase, doctor_shows_unknown_kinds_and_keeps_their_text_harmless);

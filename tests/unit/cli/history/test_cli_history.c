@@ -37,39 +37,6 @@ START_TEST(point_is_an_index_a_time_or_an_age)
 }
 END_TEST
 
-static const char *const for_old_node[][8] = {
-    {"raftkv", "kv", "get", "a", "--at=5"},
-    {"raftkv", "kv", "list", "a", "--at=5"},
-    {"raftkv", "kv", "log", "a"},
-    {"raftkv", "kv", "diff", "a"},
-    {"raftkv", "kv", "diff", "a", "--since=5"},
-    {"raftkv", "kv", "revert", "a", "--to=5", "--yes"},
-    {"raftkv", "kv", "forget", "a", "--yes"},
-    {"raftkv", "history", "enable"},
-};
-
-/* An old node that ignores the history parameters. `context` is its response for any key. */
-static const char *old_node_respond(void *context, const char *request)
-{
-    return strstr(request, " /v1/kv/") != NULL ? context : ANSWER("404");
-}
-
-START_TEST(old_node_is_detected)
-{
-    static char responses[2][128] = {OK_WITH("") "[{\"Key\":\"a\",\"Value\":\"MQ==\"}]",
-                                     "HTTP/1.1 404 X\r\nX-Consul-Index: 9\r\n\r\n"};
-
-    for (size_t i = 0; i < 2; i++) {
-        struct http_stub *node = http_stub_start_with(old_node_respond, responses[i]);
-        (void)snprintf(addr, sizeof(addr), "127.0.0.1:%u", http_stub_port(node));
-        ck_assert_int_eq(run_words("", for_old_node[_i]), CLI_REFUSED);
-        ck_assert_contains(err_text, "the node's version has no key history");
-        ck_assert_str_eq(out_text, "");
-        http_stub_stop(node);
-    }
-}
-END_TEST
-
 #define GET_PREFIXES     "GET /v1/secret-prefixes "
 #define PREFIXES(prefix) OK_WITH("") "{\"Prefixes\":[\"0\",\"" prefix "\"]}"
 
@@ -78,9 +45,10 @@ START_TEST(log_prints_only_values_that_are_known_to_be_public)
     static const struct {
         const char *response;
         bool is_public;
-    } cases[] = {{PREFIXES("ab"), true}, {ANSWER("404") "Invalid URL path: not a recognized", true},
-                 {PREFIXES("a"), false}, {ANSWER("404") "<html>", false},
-                 {ANSWER("403"), false}, {OK_WITH("") "{}", false}};
+    } cases[] = {
+        {PREFIXES("ab"), true}, {ANSWER("404") "Invalid URL path: not a recognized", false},
+        {PREFIXES("a"), false}, {ANSWER("404") "<html>", false},
+        {ANSWER("403"), false}, {OK_WITH("") "{}", false}};
 
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         const struct http_stub_answer answers[] = {
@@ -242,29 +210,6 @@ START_TEST(batch_that_is_too_large_is_halved_down_to_one_key)
 }
 END_TEST
 
-/* Either the node or another member is old. */
-START_TEST(batches_come_from_the_history_in_an_old_cluster)
-{
-    if (_i == 0) {
-        batches_start();
-        node_answer(PLAN(9, "app/a", CONTINUE));
-    } else {
-        batches_start_with_values();
-        batch_serve(
-            "b\nc\n",
-            "HTTP/1.1 500 X\r\nX-Raftkv-Outcome: not-done\r\n\r\nfeature level 9 is needed");
-    }
-    node_serve("PUT " REVERT "5&cas=8&limit=10000 ",
-               OK_WITH("") "{\"Index\":10,\"Changed\":1" CONTINUE "}");
-    node_serve("PUT " REVERT "5&cas=8&limit=10000&start-after=app%2Fa ", ANSWER("413"));
-    node_serve("PUT " REVERT "5&cas=8&limit=1&start-after=app%2Fa ",
-               OK_WITH("") "{\"Index\":11,\"Changed\":2}");
-    process_prints("Reverted 3 keys at index 11.\n");
-    ck_assert_int_eq(process_end(), CLI_DONE);
-    ck_assert_contains(err_text, "until all members are upgraded");
-}
-END_TEST
-
 #define GET_NEWEST    "GET /v1/kv/app/?recurse&history&limit=1 "
 #define NEWEST(index) OK_WITH("") "[{\"Cause\":\"put\",\"Time\":\"t\",\"Index\":" #index "}]"
 
@@ -328,8 +273,6 @@ END_TEST
 void history_tests_add(TCase *tcase)
 {
     tcase_add_test(tcase, point_is_an_index_a_time_or_an_age);
-    tcase_add_loop_test(tcase, old_node_is_detected, 0,
-                        sizeof(for_old_node) / sizeof(for_old_node[0]));
     tcase_add_test(tcase, log_prints_only_values_that_are_known_to_be_public);
     tcase_add_test(tcase, log_escapes_what_users_wrote);
     tcase_add_test(tcase, log_joins_pages_into_one_array);
@@ -338,7 +281,6 @@ void history_tests_add(TCase *tcase)
     tcase_add_test(tcase, batches_name_the_keys_that_others_wrote);
     tcase_add_loop_test(tcase, batches_are_refused_before_the_first_write, 0,
                         sizeof(refusals) / sizeof(refusals[0]));
-    tcase_add_loop_test(tcase, batches_come_from_the_history_in_an_old_cluster, 0, 2);
     tcase_add_test(tcase, undo_stops_if_a_write_comes_between_the_lookup_and_the_plan);
     tcase_add_test(tcase, undo_refuses_a_version_from_a_backup);
     tcase_add_test(tcase, revert_in_batches_writes_nothing_if_the_schemas_cannot_be_read);

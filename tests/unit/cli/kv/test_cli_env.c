@@ -133,18 +133,13 @@ END_TEST
     "\r\n\r\n[" keys "]"
 #define LACKS ANSWER("403") "Permission denied: token lacks permission 'key:read' on \"app/a\""
 
-/* The second response is from a node that does not send X-Raftkv-Readable. */
-static const char *const filtered[] = {
-    SOME(1, "01", ""),
-    "HTTP/1.1 404 X\r\nX-Consul-Index: 1\r\nX-Consul-Results-Filtered-By-Acls: true\r\n\r\n"};
-
 START_TEST(env_keeps_a_key_that_has_become_hidden)
 {
     START(ENV, SERVER);
     begin();
-    node_serve(WAIT(1), filtered[_i]);
+    node_serve(WAIT(1), SOME(1, "01", ""));
     node_serve("GET /v1/kv/app/a ", LACKS);
-    node_serve(READ, filtered[_i]);
+    node_serve(READ, SOME(1, "01", ""));
     node_serve("GET /v1/kv/app/a ", KEYS(1, A1)); /* the right was restored after the listing */
     (void)node_expect(WAIT(1));
     server_end();
@@ -582,7 +577,7 @@ void env_tests_add(TCase *tcase)
     tcase_add_test(tcase, env_does_not_restart_for_the_same_variables);
     tcase_add_loop_test(tcase, env_leaves_the_command_alone_in_an_outage, 0,
                         sizeof(outages) / sizeof(outages[0]));
-    tcase_add_loop_test(tcase, env_keeps_a_key_that_has_become_hidden, 0, 2);
+    tcase_add_test(tcase, env_keeps_a_key_that_has_become_hidden);
     tcase_add_test(tcase, env_trusts_a_deletion_under_unchanged_rules);
     tcase_add_test(tcase, env_starts_nothing_without_the_keys);
     tcase_add_test(tcase, env_waits_for_the_cluster_when_told_to);

@@ -165,15 +165,15 @@ START_TEST(export_writes_a_key_as_text_and_as_bytes_where_both_say_it)
 }
 END_TEST
 
-/* It shows bytes that are no UTF-8 as U+FFFD: such a key would come back as another one. */
-START_TEST(export_from_a_node_that_does_not_say_the_bytes_says_no)
+/* Without KeyBytes, the character U+FFFD is a part of the key. */
+START_TEST(export_keeps_a_replacement_character_in_a_key)
 {
     struct http_stub *node = node_start("HTTP/1.1 200 OK\r\nConnection: close\r\n\r\n"
                                         "[{\"Key\":\"a\xef\xbf\xbd\",\"Flags\":0,\"Value\":null}]");
 
-    ck_assert_int_eq(RUN("kv", "export"), CLI_REFUSED);
+    ck_assert_int_eq(RUN("kv", "export"), CLI_DONE);
 
-    ck_assert_contains(err_text, "not valid UTF-8");
+    ck_assert_contains(out_text, "\"key\": \"a\xef\xbf\xbd\"");
     http_stub_stop(node);
 }
 END_TEST
@@ -396,7 +396,8 @@ START_TEST(import_goes_in_chunks)
 {
     static const struct http_stub_answer answers[] = {
         {NULL, "HTTP/1.1 404 No schemas\r\nContent-Length: 0\r\n\r\n"},
-        {NULL, "HTTP/1.1 404 No history\r\nContent-Length: 0\r\n\r\n"},
+        {NULL, "HTTP/1.1 403 No settings\r\nContent-Length: 0\r\n\r\n"},
+        {NULL, "HTTP/1.1 409 No history\r\nContent-Length: 0\r\n\r\n"},
         {NULL, "HTTP/1.1 413 Too large\r\nContent-Length: 0\r\n\r\n"},
         {NULL, "HTTP/1.1 429 Rate limit\r\nContent-Length: 0\r\n\r\n"},
         {NULL, TXN_DONE},
@@ -404,7 +405,7 @@ START_TEST(import_goes_in_chunks)
         {NULL, "HTTP/1.1 500 No\r\nContent-Length: 4\r\n\r\nlate"},
     };
     struct rk_buf text;
-    struct http_stub *node = http_stub_start_sequence(answers, 7);
+    struct http_stub *node = http_stub_start_sequence(answers, 8);
     snprintf(addr, sizeof(addr), "127.0.0.1:%u", http_stub_port(node));
     many_keys(&text, 300);
 
@@ -515,7 +516,7 @@ void kv_file_tests_add(TCase *tcase)
     tcase_add_test(tcase, export_that_breaks_off_says_no);
     tcase_add_test(tcase, export_writes_the_bytes_of_a_key_that_no_text_names);
     tcase_add_test(tcase, export_writes_a_key_as_text_and_as_bytes_where_both_say_it);
-    tcase_add_test(tcase, export_from_a_node_that_does_not_say_the_bytes_says_no);
+    tcase_add_test(tcase, export_keeps_a_replacement_character_in_a_key);
     tcase_add_test(tcase, export_passes_on_why_not);
     tcase_add_test(tcase, export_that_is_denied_prints_nothing);
     tcase_add_test(tcase, import_writes_what_export_wrote);

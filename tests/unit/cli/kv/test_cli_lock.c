@@ -65,13 +65,11 @@ START_TEST(session_destroy_takes_eight_characters_only_if_they_are_unique)
 }
 END_TEST
 
-/* The node ignores the prefix, as those of 0.8.0 do. */
 START_TEST(locks_lists_holders_delays_and_waiters_under_the_prefix)
 {
     struct http_stub *node = node_start(
         OK_JSON
-        "[{\"Key\":\"a\",\"Session\":\"s0\",\"AcquireIndex\":7},"
-        "{\"Key\":\"b/1\",\"Session\":\"s1\",\"SessionName\":\"one\",\"Since\":\"T\","
+        "[{\"Key\":\"b/1\",\"Session\":\"s1\",\"SessionName\":\"one\",\"Since\":\"T\","
         "\"Waiters\":[{\"Session\":\"s2\",\"SessionName\":\"two\"},{\"Session\":\"s3\"}]},"
         "{\"Key\":\"b/2\",\"DelayMs\":900},"
         "{\"Key\":\"b/3/.slots/next\",\"Session\":\"s4\",\"Waiters\":[{\"Session\":\"s5\"}]}]");
@@ -84,8 +82,9 @@ START_TEST(locks_lists_holders_delays_and_waiters_under_the_prefix)
                                "b/2\tdelay 1s\t-\t-\t-\n"
                                "b/3/.slots/next\twaiter 1\t-\ts4\t-\n"
                                "b/3/.slots/next\twaiter 2\t-\ts5\t-\n");
-    ck_assert_int_eq(RUN("locks", "a", "--json"), CLI_DONE);
-    ck_assert_str_eq(out_text, "[{\"Key\":\"a\",\"Session\":\"s0\",\"AcquireIndex\":7}]\n");
+    ck_assert_begins(http_stub_request(node), "GET /v1/locks?unheld&prefix=b/ ");
+    ck_assert_int_eq(RUN("locks", "b/", "--json"), CLI_DONE);
+    ck_assert_begins(out_text, "[{\"Key\":\"b/1\",\"Session\":\"s1\",");
     http_stub_stop(node);
 }
 END_TEST

@@ -145,29 +145,14 @@ START_TEST(patch_has_its_type_condition_and_message)
 }
 END_TEST
 
-START_TEST(server_without_patches_is_called_too_old)
+START_TEST(pointer_is_sent_as_a_parameter)
 {
-    struct http_stub *node =
-        patched_node_start("HTTP/1.1 405 Method Not Allowed\r\nContent-Length: 0\r\n\r\n");
+    struct http_stub *node = node_start("HTTP/1.1 200 OK\r\nContent-Length: 1\r\n\r\n1");
 
-    ck_assert_int_eq(RUN("kv", "patch", "k", "x=1"), CLI_REFUSED);
-
-    ck_assert_contains(err_text, "the server is too old");
-    http_stub_stop(node);
-}
-END_TEST
-
-START_TEST(ignored_pointer_does_not_print_the_whole_value)
-{
-    struct http_stub *node =
-        node_start("HTTP/1.1 200 OK\r\nX-Raftkv-Warning: parameter \"pointer\" is ignored\r\n"
-                   "Content-Length: 4\r\n\r\na: 1");
-
-    ck_assert_int_eq(RUN("kv", "get", "k", "--pointer", "/a&b"), CLI_REFUSED);
+    ck_assert_int_eq(RUN("kv", "get", "k", "--pointer", "/a&b"), CLI_DONE);
 
     ck_assert_begins(http_stub_request(node), "GET /v1/kv/k?pointer=/a%26b&raw HTTP/1.1\r\n");
-    ck_assert_str_eq(out_text, "");
-    ck_assert_contains(err_text, "--pointer needs a server newer than 0.4.0");
+    ck_assert_str_eq(out_text, "1");
     http_stub_stop(node);
 }
 END_TEST
@@ -181,6 +166,5 @@ void patch_tests_add(TCase *tcase)
     tcase_add_test(tcase, list_that_lost_its_quotes_causes_a_warning);
     tcase_add_test(tcase, name_in_the_form_of_a_pointer_causes_a_warning);
     tcase_add_test(tcase, patch_has_its_type_condition_and_message);
-    tcase_add_test(tcase, server_without_patches_is_called_too_old);
-    tcase_add_test(tcase, ignored_pointer_does_not_print_the_whole_value);
+    tcase_add_test(tcase, pointer_is_sent_as_a_parameter);
 }

@@ -8,7 +8,7 @@
 
 #include "base/clock.h"
 
-/* Default rules: a node without queues, like those of 0.8.0, grants the lock to every caller. */
+/* Default rules: a node that refuses to queue, and grants the lock to every caller. */
 static const struct rule obliging[] = {
     {.part = "/session/create", .answer = CREATED},
     {.part = "GET /v1/locks?", .answer = OK_JSON "[]"},

@@ -36,7 +36,7 @@ static void restart_serve(const char *first, const char *answer)
     node_serve(READ, answer);
 }
 
-/* The last is from an older version, which names no cluster. */
+/* The last is from a node that has not joined a cluster. */
 static const char *const unrestored[] = {NO_KEYS(NEW), KEYS(NEW, KEY("lock", "")), DENIED(NEW),
                                          HEAD(404, "", 4)};
 
