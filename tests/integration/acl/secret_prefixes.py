@@ -153,7 +153,7 @@ def test_marker_is_in_no_file_backup_or_masked_output():
     subprocess.run(["raftkv", "encryption", "init", "keys"], check=True, capture_output=True)
     flags = "--encryption-key-file", "keys", "--audit-log", "-", "--log-level", "debug"
     with secured(*flags, count=3) as (cluster, admin):
-        wait_for("feature level 9", lambda: admin.put("secret-prefix/s/"), ignore=AssertionError)
+        admin.put("secret-prefix/s/")
         admin.run("secret add mixed/db/pass")
         admin.run("secret add mixed/gone/c")
         admin.run("history enable")

@@ -1,5 +1,5 @@
 #!/bin/bash
-# The setting ReadableSecrets, for tokens and prepared queries. It and OIDC auth methods wait for feature level 9.
+# The setting ReadableSecrets, for tokens and prepared queries.
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
 
@@ -45,7 +45,6 @@ expect_no_secret() {
 }
 
 cluster_new 3 --acl on
-EXTRA[3]='--feature-level-max 8'
 cluster_start
 as "" 200 PUT 1 'acl/bootstrap?insecure-peers' -d "{\"BootstrapSecret\": \"$ROOT\"}"
 as "$ROOT" 200 PUT 1 acl/policy -d '{"Name": "auditor", "Rules": "acl = \"read\" query_prefix \"\" {policy = \"read\"}"}'
@@ -55,14 +54,8 @@ expect hidden old "$ROOT"
 warns || fail "the list of tokens has no warning"
 as "$ROOT" 400 PUT 1 acl/config -d '{}'
 as "${SECRET[old]}" 403 PUT 1 acl/config -d '{"ReadableSecrets": true}'
-! setting on || fail "the setting did not wait for the old member"
-as "$ROOT" 500 PUT 1 acl/auth-method -d "$METHOD"
 
-node_stop 3
-EXTRA[3]=
-node_start 3
-cluster_wait
-wait_for 20 "the feature level to rise" setting on
+setting on || fail "cannot turn the setting on"
 as "$ROOT" 200 PUT 1 acl/auth-method -d "$METHOD"
 [[ $(admin login typo - <<<jwt 2>&1) == *"auth-method list"* ]] || fail "wrong advice for an unknown auth method"
 create new

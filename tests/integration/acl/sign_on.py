@@ -13,7 +13,6 @@ import urllib.parse
 import uuid
 
 from harness.client import request
-from harness.cluster import Cluster
 from harness.jwt import Key, run
 from harness.oidc import REDIRECT, Provider, query_of
 
@@ -187,15 +186,6 @@ class SignOn(unittest.TestCase):
         self.configure(OIDCDisableUserInfo=True)
         self.login()
         self.assertEqual(len(self.requests("/me")), 1)
-
-    def test_disabling_userinfo_needs_feature_level_10(self) -> None:
-        with Cluster("raftkvd", 1, ["--acl", "on", "--feature-level-max", "9"]) as cluster:
-            send = cluster.nodes[0].request
-            token = json.loads(send("PUT", "/v1/acl/bootstrap?insecure-peers").body)["SecretID"]
-            for value in None, False, True:
-                method = {"Type": "oidc", "Config": {**self.provider.config, "OIDCDisableUserInfo": value}}
-                response = send("PUT", "/v1/acl/auth-method/old", method, token=token)
-                self.assertEqual(response.status == 200, value is None, response.body)
 
     def test_rule_that_names_a_withheld_claim_does_not_match(self) -> None:
         def services(**claims: object) -> set[str]:

@@ -1,4 +1,4 @@
-"""A client that uses the routes of version 0.3.0. Call follow() in the main thread."""
+"""A client that uses reports instead of heartbeats. Call follow() in the main thread."""
 import contextlib, http.client, json, os, random, select, signal, socket, sys, urllib.request  # noqa: E401
 from typing import Any, Callable
 

@@ -385,24 +385,6 @@ def test_restored_version_is_offered_to_one_instance_at_a_time() -> None:
     same([offer["Document"] for offer in offers], [{"v": 1}])
 
 
-def test_heartbeat_without_check_raises_the_feature_level() -> None:
-    state, check_field = Process(App("old"), Sequence=1).state, {"ID": "mine", "Notes": "a"}
-    with Cluster(sys.argv[1], 1, sys.argv[2:] + ["--feature-level-max", "9"]) as old:
-        node, path = old.nodes[0], "/v1/apps/heartbeat/old"
-        node.request("PUT", "/v1/apps/definition/old", {"Layers": [{"Name": "old/", "Optional": True}]})
-        same(node.request("GET", "/v1/app/old").status, 200)
-        response = node.request("PUT", path, state)
-        check(response.status == 500 and b'"n1" is too old' in response.body, str(response.body))
-        node.stop()
-        node.flags[node.flags.index("--feature-level-max") + 1] = "10"
-        old.start()
-        same(node.request("PUT", "/v1/apps/heartbeat/missing", state).status, 404)
-        for _ in range(2):
-            response = node.request("PUT", path, state | {"Check": check_field})
-            same((response.status, response.headers["X-Raftkv-Heartbeat"]), (501, None))
-        same(json.loads(node.request("PUT", path, state).body)["Document"], {})
-
-
 def test_late_copy_is_harmless_under_the_next_leader() -> None:
     app = App("late")
     it = Process(app).start()

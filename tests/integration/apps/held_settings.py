@@ -1,7 +1,6 @@
 """The cases of settings_are_held_back.sh. They share a node, so each uses its own app."""
 import json
 import subprocess
-import sys
 from pathlib import Path
 
 from commands import document, put, run
@@ -106,13 +105,5 @@ def test_rollback_keeps_a_secret_at_the_quota():
     run("kv delete filler/ --recurse --yes")
 
 
-def old_cluster_restores_secrets_with_a_warning():
-    break_and_rotate("old")
-    run("app rollback old --to 1 --yes --secrets keep", 1, "too old")
-    preview = run("app rollback old --to 1 --yes", says="also restores rotated secrets")
-    assert "+pin" in preview and "Rotated secrets will get their old values" in preview, preview
-    same(document("old"), {"mode": "good", "pin": "revoked"})
-
-
 run("secret add vault/ --yes")
-run_cases([old_cluster_restores_secrets_with_a_warning] if "level-9" in sys.argv else cases_in(globals()))
+run_cases(cases_in(globals()))

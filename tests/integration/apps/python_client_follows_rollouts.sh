@@ -1,5 +1,5 @@
 #!/bin/bash
-# Of 20 programs that use the routes of version 0.3.0, a bad setting harms one, and a good one restarts none.
+# Of 20 programs that use reports instead of heartbeats, a bad setting harms one, and a good one restarts none.
 # shellcheck source-path=SCRIPTDIR source=fleet.sh
 . "$(dirname "$0")/fleet.sh"
 

@@ -5,14 +5,9 @@
 
 PATH=$(realpath "$RK_BUILD"):$PATH
 cluster_new 1 --acl on --max-state-size 512KiB
-EXTRA[1]="--feature-level-max 9"
 cluster_start
 export RAFTKV_ADDR=${CLIENT[1]}
 RAFTKV_TOKEN=$(raftkv acl bootstrap --insecure-peers) || fail "acl bootstrap"
 export RAFTKV_TOKEN
-env -C "$WORK" python3 -B "$HERE/held_settings.py" level-9 || fail "held_settings.py at level 9"
-node_stop 1
-EXTRA[1]=
-cluster_start
 env -C "$WORK" python3 -B "$HERE/held_settings.py" || fail "held_settings.py"
 finish

@@ -184,7 +184,7 @@ def test_lagging_follower_names_the_newest_protections() -> None:
         leader = cluster.wait_for_leader()
         follower = next(node for node in cluster.nodes if node is not leader)
         backup = leader.request("GET", "/v1/snapshot").body
-        Operator(leader).run("schema set a/ -", "{}")  # raising the feature level needs every member
+        Operator(leader).run("schema set a/ -", "{}")
         follower.pause()
         Operator(leader).run("schema set b/ -", "{}")
         with contextlib.closing(http.client.HTTPConnection(follower.client, timeout=120)) as connection:

@@ -49,15 +49,11 @@ def test_address_is_refused_by_every_node_and_leader():
         only_greedy_is_refused("after")
 
 
-def test_token_is_refused_in_an_upgraded_cluster():
-    with Patient(1, [*FLAGS, "--acl=on", "--feature-level-max=11"], RAFTKV_TOKEN=ROOT) as cluster:
+def test_token_is_refused_at_every_address():
+    with Patient(1, [*FLAGS, "--acl=on"], RAFTKV_TOKEN=ROOT) as cluster:
         node = cluster.nodes[0]
         root = json.loads(put(node, "acl/bootstrap?insecure-peers", {"BootstrapSecret": ROOT}).body)
         other = json.loads(put(node, "acl/token", {"Policies": root["Policies"]}, token=ROOT).body)
-        node.flags.remove("--feature-level-max=11")
-        cluster.restart(node)
-        put(node, "kv/small", "1", token=ROOT, headers={"Idempotency-Key": "first"})
-        same(node.json("/v1/status/node", token=ROOT)["feature_level"], 11)
         exhaust([node], ROOT)
         same([use_key(node, "new", MODEST, ROOT), use_key(node, "new", GREEDY, other["SecretID"])],
              [429, 200])

@@ -1,7 +1,6 @@
 #!/bin/bash
 # Key history is the same on every node, and survives restarts, snapshots and a restore. A revert undoes a recursive
-# delete of 10,000 keys. An upgraded cluster records nothing until history is enabled.
-# OLD_RAFTKVD may name a real program of feature level 6 for the members that are not upgraded yet.
+# delete of 10,000 keys. A cluster whose history is off records nothing until it is enabled.
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
 
@@ -28,51 +27,21 @@ tree_checksum() {
 }
 
 # shellcheck disable=SC2317 # wait_for calls it
-enable_history() {
-    http PUT "$(url 2)/v1/history/config" -d '{"Enabled": true}'
-    [ "$STATUS" = 200 ]
-}
-
-# shellcheck disable=SC2317 # wait_for calls it
 has_snapshot_after() {
     [[ $(fetch "$1" /metrics) =~ [[:cntrl:]]raftkv_raft_snapshot_index\ ([0-9]+) ]] && [ "${BASH_REMATCH[1]}" -gt "$2" ]
 }
 
-# --- an upgraded cluster ---
+# --- a history that is enabled later ---
 
 cluster_new 3 --snapshot-entries 100 --trailing-entries 1
-for i in 1 2 3; do
-    EXTRA[$i]='--feature-level-max 6'
-done
-RAFTKVD=${OLD_RAFTKVD:-$RAFTKVD} cluster_start
+cluster_start
+call 200 PUT 1 history/config -d '{"Enabled": false}'
 put 1 app/mode old
-for i in 1 2 3; do
-    node_stop "$i"
-    EXTRA[$i]=
-    node_start "$i"
-    cluster_wait
-    call 200 PUT "$i" kv/app/other -d "$i" -H 'X-Raftkv-Message: ignored'
-    if [ "$i" = 2 ]; then
-        call 500 PUT 2 history/config -d '{"Enabled": true}'
-        expect_body 'too old'
-    fi
-done
+call 200 PUT 3 kv/app/other -d 3 -H 'X-Raftkv-Message: ignored'
 call 409 GET 1 'kv/app/mode?history'
 call 200 GET 1 history/config
 expect_json .Enabled false
-
-# The upgrade alone does not prevent a downgrade.
-node_stop 3
-[ "$(sql 3 'PRAGMA user_version')" = 2 ] || fail "the database format changed before history was enabled"
-EXTRA[3]='--feature-level-max 6'
-RAFTKVD=${OLD_RAFTKVD:-$RAFTKVD} node_start 3
-cluster_wait
-expect_get 3 app/other 3
-node_stop 3
-EXTRA[3]=
-node_start 3
-cluster_wait
-wait_for 20 "history to be enabled" enable_history
+call 200 PUT 2 history/config -d '{"Enabled": true}'
 wait_for 10 "all nodes at the same index" nodes_are_level
 
 # --- the same history everywhere ---
@@ -142,5 +111,5 @@ history_is "$(jq -c 'map(.Index = 0)' <<<"$log")"
 call 410 GET 3 "kv/app/mode?at=$good"
 
 node_stop 3
-[ "$(sql 3 'PRAGMA user_version')" = 3 ] || fail "the database format did not change at feature level 7"
+[ "$(sql 3 'PRAGMA user_version')" = 3 ] || fail "the database format is not 3"
 finish

@@ -145,13 +145,17 @@ def test_denied_restore_has_the_same_code_at_any_size():
 
 
 def test_followers_relay_the_codes_of_the_leader():
-    with Cluster(RAFTKVD, 3, ["--feature-level-max", "2", "--max-state-size", "65536"]) as cluster:
+    with Cluster(RAFTKVD, 1) as newer:
+        node, = newer.nodes
+        wait_for("the highest level", lambda: node.json("/v1/status/node")["feature_level"] > 14)
+        newer_backup = node.request("GET", "/v1/snapshot").body
+    with Cluster(RAFTKVD, 3, ["--feature-level-max", "14", "--max-state-size", "65536"]) as cluster:
         def everywhere(*case):
             for node in cluster.nodes:  # an election may interrupt an attempt
                 wait_for(f"{case[1]} from {node.name}", lambda: expect(node, *case), ignore=(AssertionError,))
 
         first, absent = cluster.nodes[0], cluster.make_node(4)
-        everywhere(500, "feature-level-too-low", "PUT", "/v1/kv/a?rename=b")
+        everywhere(500, "feature-level-too-low", "PUT", "/v1/snapshot", newer_backup)
         everywhere(409, "member-name-in-use", "POST", MEMBERS, {"name": "n1", "peer_address": absent.peer})
         everywhere(409, "member-still-running", "POST", f"{MEMBERS}/replace",
                    {"old": "n1", "name": "n4", "peer_address": first.peer})

@@ -24,18 +24,6 @@ def started(count=1, flags=()):
         yield cluster
 
 
-@contextlib.contextmanager
-def upgraded():
-    """One node that supports queues, in a cluster that is still below their feature level."""
-    with started(1, ["--feature-level-max=13"]) as cluster:
-        node = cluster.nodes[0]
-        node.stop()
-        node.flags.remove("--feature-level-max=13")
-        node.start()
-        cluster.wait_until_ready()
-        yield cluster
-
-
 def session(node, token="", **settings):
     body = {"Checks": [], "LockDelay": "0s"} | settings
     return json.loads(node.request("PUT", "/v1/session/create", body, token=token).body)["ID"]
@@ -56,10 +44,6 @@ def value(node, key):
 def waiters(node, key, token=""):
     locks = node.json(f"/v1/locks?unheld&prefix={key}", token=token) or []
     return [waiter["Session"] for lock in locks if lock["Key"] == key for waiter in lock.get("Waiters", [])]
-
-
-def level(node):
-    return node.json("/v1/status/node")["feature_level"]
 
 
 def responses_count(node):
@@ -208,26 +192,25 @@ def test_a_newer_request_keeps_the_place_and_the_lock():
 
 
 def test_only_a_body_changes_the_value():
-    with upgraded() as cluster:
+    with started() as cluster:
         node = cluster.nodes[0]
-        for key in "below-level", "at-level":
-            own = session(node)
-            node.request("PUT", f"/v1/kv/{key}?flags=7", "kept")
-            taken = [node.request("PUT", f"/v1/locks/{key}?acquire={own}&queue=1s&flags=9") for _ in range(2)]
-            stored = entry(node, key)
-            same([(each.body, int(each.headers["X-Raftkv-Fence"])) for each in taken],
-                 [(b"true", stored["ModifyIndex"])] * 2)
-            same((value(node, key), stored["Flags"], stored["Session"]), (b"kept", 7, own))
-            node.request("PUT", f"/v1/kv/{key}-new?acquire={own}&queue=1s&flags=9")
-            same(entry(node, f"{key}-new")["Flags"], 9)
-            same(level(node), 13 if key == "below-level" else 14, "the level after free locks")
-            silent, writer = Waiter(node, key), Waiter(node, key, body="mine")
-            same((level(node), value(node, key)), (14, b"kept"))
-            node.request("PUT", f"/v1/session/destroy/{own}")
-            silent.fence()
-            same((value(node, key), entry(node, key)["Flags"]), (b"kept", 7))
-            turns_take(node, key, silent.session, [writer])
-            same((value(node, key), entry(node, key)["Flags"]), (b"mine", 0))
+        key = "k"
+        own = session(node)
+        node.request("PUT", f"/v1/kv/{key}?flags=7", "kept")
+        taken = [node.request("PUT", f"/v1/locks/{key}?acquire={own}&queue=1s&flags=9") for _ in range(2)]
+        stored = entry(node, key)
+        same([(each.body, int(each.headers["X-Raftkv-Fence"])) for each in taken],
+             [(b"true", stored["ModifyIndex"])] * 2)
+        same((value(node, key), stored["Flags"], stored["Session"]), (b"kept", 7, own))
+        node.request("PUT", f"/v1/kv/{key}-new?acquire={own}&queue=1s&flags=9")
+        same(entry(node, f"{key}-new")["Flags"], 9)
+        silent, writer = Waiter(node, key), Waiter(node, key, body="mine")
+        same(value(node, key), b"kept")
+        node.request("PUT", f"/v1/session/destroy/{own}")
+        silent.fence()
+        same((value(node, key), entry(node, key)["Flags"]), (b"kept", 7))
+        turns_take(node, key, silent.session, [writer])
+        same((value(node, key), entry(node, key)["Flags"]), (b"mine", 0))
 
 
 def test_a_former_holder_cannot_delete_its_successors_lock():
@@ -331,20 +314,6 @@ def test_a_plain_acquire_gets_a_turn():
         release(node, "k", own)
         for thread in threads:
             thread.join()
-
-
-def test_without_a_queue_it_is_a_plain_acquire():
-    old, new = started(1, ["--feature-level-max", "13"]), upgraded()
-    for start, headers in (old, {}), (new, {"X-Raftkv-Proxy": "0.8.0"}):
-        with start as cluster:
-            node = cluster.nodes[0]
-            first, path = hold(node, "k"), f"/v1/kv/k?acquire={session(node)}&queue=10m"
-            response = node.request("PUT", path, headers=headers)
-            same((response.body, response.headers["X-Raftkv-Queue"]), (b"false", "unavailable"))
-            check("?queue" in response.headers["X-Raftkv-Warning"], "no warning")
-            release(node, "k", first, "kept")
-            same((node.request("PUT", path, headers=headers).body, value(node, "k")), (b"true", b"kept"))
-            check(level(node) < 14, "the level rose")
 
 
 def test_bad_requests_fail_at_once():

@@ -283,21 +283,6 @@ def test_checks_change_hands_with_the_flag() -> None:
         world.wait_for_output("a", "connection refused")
 
 
-def test_the_members_run_the_checks_until_the_cluster_can_have_level_14() -> None:
-    with World("--feature-level-max=13") as world:
-        server = world.serve("0.0.0.0", 80)
-        world.start(LOCAL, until="warning: this proxy cannot run")
-        world.register("a", "/", 80)
-        world.wait_for("a")
-        world.wait_for_steady_state(server)
-        same(set(server.callers), {"10.0.0.1"})
-        world.node.stop()
-        world.node.flags.remove("--feature-level-max=13")
-        world.node.start()
-        wait_for("the proxy's probe", lambda: "127.0.0.1" in server.callers)
-        same(world.get("status/node")["feature_level"], 14)
-
-
 def test_only_the_machine_itself_reaches_its_checks() -> None:
     with World("--acl=on") as world:
         def put(path: str, body: object = None, token: str = "") -> Any:

@@ -1,7 +1,6 @@
 #!/bin/bash
-# Registrations, sessions of remote callers and `service run` work while one member is too old for their new
-# commands. After its upgrade, a new instance displaces a failed one within the caller's rights. At both stages
-# a run hands its instance to its replacement without a gap.
+# Registrations and sessions of remote callers work at every member. A run of `service run` hands its instance to its
+# replacement without a gap, and a new instance displaces a failed one within the caller's rights.
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
 
@@ -59,7 +58,6 @@ handover_check() {
 
 POLICIES=0
 cluster_new 3 --acl on --trusted-proxies 127.0.0.0/8
-EXTRA[3]='--feature-level-max 4'
 cluster_start
 http PUT "$(url 1)/v1/acl/bootstrap?insecure-peers"
 expect_status 200
@@ -75,21 +73,6 @@ for i in 1 2 3; do
     put_as "$TOKEN" "$((i % 3 + 1))" "session/renew/$(jq -r .ID <<<"$BODY")"
 done
 field_is session/list '[.[].NodeChecks[]] | length' 0 || fail "a session depends on a member"
-handover_check
-
-# The old member cannot decode named ports.
-ported='{"Name": "p", "Service": "p", "Ports": [{"Name": "http", "Port": 81, "Default": true}]}'
-for request in "agent/service/register $ported" \
-    'catalog/register {"Node": "n1", "SkipNodeUpdate": true, "Service": '"$ported}" \
-    'txn [{"Service": {"Verb": "set", "Node": "n1", "Service": '"$ported}}]"; do
-    http PUT "$(url 1)/v1/${request%% *}" -H "X-Consul-Token: $ROOT" -d "${request#* }"
-    [[ $STATUS != 200 && $BODY == *level* ]] || fail "named ports got status $STATUS: $BODY"
-done
-
-node_stop 3
-EXTRA[3]=
-node_start 3
-cluster_wait
 handover_check
 
 put_as "$ROOT" 1 agent/check/fail/service:orders

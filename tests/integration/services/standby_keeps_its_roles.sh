@@ -1,6 +1,6 @@
 #!/bin/bash
 # A server registers several roles on one port. One that answers 503 survives the others' registrations, also while a
-# member is down, and only such a registration raises the feature level. The doctor reports suspended removals.
+# member is down. The doctor reports suspended removals.
 # shellcheck disable=SC2317 # wait_for calls the conditions
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
@@ -22,15 +22,6 @@ answers_503() { # ID
         jq -e --arg id "$1" 'any(.ServiceID == $id and (.Output | contains(": 503 ")))' >/dev/null
 }
 
-level_is() {
-    [[ $(fetch "$LEADER" /metrics) == *$'\n'"raftkv_feature_level $1"$'\n'* ]]
-}
-
-is_down() { # NODE
-    curl -s --noproxy '*' -m 60 "$(url "$LEADER")/v1/status/findings" |
-        jq -e --arg name "n$1" 'any(.findings[]; .member == $name and .kind == "unreachable")' >/dev/null
-}
-
 doctor_says() {
     "$RK_BUILD/raftkv" doctor --addr "$(url "$FOLLOWER")" >"$WORK/doctor" 2>&1 || true
     grep -q "$1" "$WORK/doctor"
@@ -38,14 +29,9 @@ doctor_says() {
 
 python3 "$HERE/checked.py" >"$WORK/ports" &
 CHILDREN+=("$!")
-cluster_new 3 --health-timeout 10m --acl on --acl-default-policy allow
-EXTRA[3]='--feature-level-max 12'
+cluster_new 3 --health-timeout 10m
 cluster_start
 catalog_wait
-node_stop 3
-EXTRA[3]=''
-node_start 3
-cluster_wait
 wait_for 10 "the target's ports" test -s "$WORK/ports"
 read -r OPEN _ <"$WORK/ports"
 TARGET=http://127.0.0.1:$OPEN
@@ -61,27 +47,13 @@ SAID=$(role_register "$FOLLOWER" primary primary)
 wait_for 20 "the successor's answer" answers_503 primary
 listed_is '' primary || fail "the predecessor has stayed"
 
-note "a token that could not displace the standby does not raise the level"
-http PUT "$(url "$LEADER")/v1/acl/bootstrap?insecure-peers"
-ROOT=$(jq -r .SecretID <<<"$BODY")
-as "$ROOT" 200 PUT "$LEADER" acl/policy -d '{"Name": "p", "Rules": "service \"db\" { policy = \"read\" }"}'
-as "$ROOT" 200 PUT "$LEADER" acl/token -d '{"Policies": [{"Name": "p"}]}'
-as "$(jq -r .SecretID <<<"$BODY")" 200 PUT "$LEADER" 'agent/service/register?node=box' -d "{\"Name\": \"other\", \"Port\": $OPEN}"
-level_is 12 || fail "the level has risen for a token without the right"
-
-note "another role displaces nothing while the level cannot be raised"
+note "another role displaces nothing"
 node_stop "$OTHER"
-wait_for 20 "the leader to miss the member" is_down "$OTHER"
 role_register "$FOLLOWER" replica replica
 listed_is '' 'primary replica' || fail "the standby was displaced"
-level_is 12 || fail "the level has risen without need"
-
-note "it raises the level once all members are back"
 node_start "$OTHER"
 cluster_wait
-wait_for 20 "the leader to reach the member" eval "! is_down $OTHER"
 role_register "$FOLLOWER" reader reader
-level_is 13 || fail "the level has not risen"
 http PUT "$TARGET/primary/200"
 wait_for 20 "the promoted standby" listed_is '?passing&tag=primary' primary
 

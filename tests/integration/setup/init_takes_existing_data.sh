@@ -88,7 +88,7 @@ expect_keys m4
 machine_kill m4
 
 note "a single node"
-RAFTKV_FEATURE_LEVEL_MAX=10 single_node_start m5 # as after an upgrade
+single_node_start m5
 echo 'max-txn-ops = 77' >>m5/raftkv.conf
 must kv put a 1 --addr "$NET.9"
 must kv put b 2 --addr "$NET.9"

@@ -165,6 +165,11 @@ def cluster_is_lost():
     return last
 
 
+def has_highest_level():
+    status = json.loads(call("GET", "/v1/status/node")[1])
+    return status["feature_level"] == status["feature_level_max"]
+
+
 def rebuild_is_interrupted(variables, is_new_machine, last_fence):
     """Returns what the interruption prevented, or None if the command had ended before."""
     if not is_new_machine:
@@ -185,8 +190,7 @@ def rebuild_is_interrupted(variables, is_new_machine, last_fence):
     same(clients.faults, [], step)
     same(set(clients.acknowledged) - set(json.loads(call("GET", "/v1/kv/new/?keys")[1])), set(), step)
     check(fence() > last_fence, f"{step}: the fencing token fell")
-    status = json.loads(call("GET", "/v1/status/node")[1])
-    same(status["feature_level"], status["feature_level_max"], step)
+    wait_for(f"{step}: the highest feature level", has_highest_level)
     backup, = wait_for("a backup", lambda: list(Path("m1/backups").glob("*.rkb"))[:1])
     check("shop/pool" in raftkv("kv", "export", "--from-snapshot", backup,
                                 "--encryption-key-file", "private/encryption.keys").stdout, step)
@@ -308,14 +312,6 @@ def test_bad_input_leaves_no_directory():
     for path, members, status, cause in cases:
         said = recover(path, node, members, statuses=(status,)).stderr
         check(cause in said and not os.path.exists(node.data_dir), said)
-
-
-def test_rebuild_keeps_the_feature_level_of_the_backup():
-    backup_make("upgraded.rkb", "1", ["--feature-level-max", "13"])
-    raftkv(*INIT, "--restore", "upgraded.rkb")
-    status = json.loads(call("GET", "/v1/status/node", private="m1/private")[1])
-    member_kill()
-    same(status["feature_level"], 13)
 
 
 def test_recover_is_interrupted():

@@ -24,7 +24,7 @@ for i in 1 2; do
 done
 
 note "names"
-sed -i /^backup-dir/d m[12]/raftkv.conf # as from 0.5.0
+sed -i /^backup-dir/d m[12]/raftkv.conf
 init '' --days 825 && has_name 1 a.test || fail "init has dropped a name"
 [[ $(node_field 1 .tls.expires) < $(date -u -d '827 days' +%F) ]] || fail "init has ignored --days"
 init ,b.test && has_name 1 b.test && ! has_name 1 a.test || fail "init has ignored the new name"

@@ -41,7 +41,6 @@ note "one service"
 ports_choose 2
 pipe m2 --service=web --port "$PORT" || fail "cannot join"
 pid=$(cat m2/proxy.pid)
-! grep -zx -- --node "/proc/$pid/cmdline" || fail "0.6.0 would refuse the command line"
 [ "$(stat -c %a m2/proxy.token)" = 600 ] || fail "others can read the token"
 expect 200 PUT agent/service/register -d '{"Name": "web", "Port": 80, "Check": {"TTL": "1h"}}'
 expect 200 PUT agent/check/pass/service:web
@@ -63,7 +62,7 @@ raftkv kv export config/ --addr "127.0.0.1:$PORT" >/dev/null 2>warning
 grep -q 'that the token may not read' warning || fail "no warning about an incomplete listing"
 refused 'the proxy added its default token' raftkv kv put web/a 2 --addr "127.0.0.1:$PORT"
 raftkv service maintenance --host on --node absent --addr "127.0.0.1:$PORT" 2>warning
-grep -q 403 warning || fail "the request did not reach the cluster, as it does with 0.6.0: $(cat warning)"
+grep -q 403 warning || fail "the request did not reach the cluster: $(cat warning)"
 token=$(cat m2/proxy.token)
 echo anonymous >m2/proxy.token
 wait_for 20 "the anonymous token" gets 403 GET kv/web/a
