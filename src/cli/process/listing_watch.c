@@ -179,7 +179,7 @@ static bool would_lose(const struct listing_watch *watch, const json_t *kept, co
     return loses;
 }
 
-/* A new cluster rejects the old cluster's tokens until its backup is restored. */
+/* A new cluster rejects its predecessor's tokens until its backup is restored. */
 static bool is_denied_by_other_cluster(const struct listing_watch *watch, const char *cluster)
 {
     return watch->answer.is_denied && client_is_other_cluster(&watch->answer, cluster);

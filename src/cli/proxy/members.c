@@ -226,7 +226,7 @@ static void probe_fail(struct proxy_member *member, const char *error)
 }
 
 /* The address of a former member can pass to another cluster. But a cluster that was rebuilt from a backup also has a new
- * ID. So another ID is accepted only once the old cluster is gone. */
+ * ID. So another ID is accepted only once the former cluster is gone. */
 static bool is_foreign(const struct proxy_member *member, const char *cluster)
 {
     const struct proxy_members *members = member->members;

@@ -107,8 +107,18 @@ START_TEST(newcomer_that_was_not_asked_is_not_taken_for_closed)
 }
 END_TEST
 
+START_TEST(encryption_status_warns_that_backups_need_their_keys)
+{
+    cluster_start(KEY_FILE("n1", "\"usable\":true"), KEY_FILE("n2", "\"usable\":true"));
+    ck_assert_int_eq(RUN("encryption", "status"), CLI_DONE);
+    ck_assert_contains(out_text, "Older backups still need");
+    cluster_stop();
+}
+END_TEST
+
 void exposure_tests_add(TCase *tcase)
 {
     tcase_add_loop_test(tcase, more_open_member_is_named, 0, sizeof(pairs) / sizeof(pairs[0]));
     tcase_add_loop_test(tcase, newcomer_that_was_not_asked_is_not_taken_for_closed, 0, 2);
+    tcase_add_test(tcase, encryption_status_warns_that_backups_need_their_keys);
 }
