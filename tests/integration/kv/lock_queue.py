@@ -316,6 +316,15 @@ def test_a_plain_acquire_gets_a_turn():
             thread.join()
 
 
+def test_proxy_that_cannot_wait_is_refused():
+    with started() as cluster:
+        node = cluster.nodes[0]
+        path = f"/v1/kv/k?acquire={session(node)}&queue=10m"
+        response = node.request("PUT", path, headers={"X-Raftkv-Proxy": "0.8.0"})
+        same((response.status, holder(node, "k")), (400, None))
+        check(b"0.9.0 or later" in response.body, response.body)
+
+
 def test_bad_requests_fail_at_once():
     with started() as cluster:
         node = cluster.nodes[0]
