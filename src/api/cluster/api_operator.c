@@ -288,16 +288,13 @@ static void health_render(struct rk_json *json, const struct node_view *node,
     rk_json_object_end(json);
 }
 
-/* What both autopilot answers begin with: an unhealthy cluster is a 429. */
+/* Writes the fields that both autopilot responses begin with. */
 static void autopilot_begin(struct api_call *call, const struct node_view *node,
                             struct http_response *response, struct rk_json *json)
 {
-    const bool healthy = is_healthy(node);
-
     answer_json_begin(call, response, json);
-    response->status = healthy ? 200 : 429;
     rk_json_object_begin(json);
-    rk_json_member_bool(json, "Healthy", healthy);
+    rk_json_member_bool(json, "Healthy", is_healthy(node));
     rk_json_member_u64(json, "FailureTolerance", node->failure_tolerance);
 }
 
@@ -308,6 +305,7 @@ static void autopilot_health_finish(struct api_call *call, const struct admin_ou
 
     (void)outcome;
     autopilot_begin(call, node, response, &json);
+    response->status = is_healthy(node) ? 200 : 429;
     rk_json_name(&json, "Servers");
     rk_json_array_begin(&json);
     for (uint32_t i = 0; i < node->members_count; i++) {

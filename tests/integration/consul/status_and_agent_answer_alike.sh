@@ -79,4 +79,7 @@ is_failed() {
 wait_for 10 "the leader to miss it" is_failed
 http GET "$(url "$LEADER")/v1/operator/autopilot/health"
 [ "$STATUS" = 429 ] || fail "autopilot/health with one gone: $STATUS"
+http GET "$(url "$LEADER")/v1/operator/autopilot/state"
+expect_status 200
+expect_body '"Healthy":false'
 finish

@@ -236,7 +236,7 @@ START_TEST(operator_endpoints_answer_as_in_the_contract)
 }
 END_TEST
 
-START_TEST(autopilot_says_429_when_a_member_does_not_answer)
+START_TEST(only_autopilot_health_fails_when_a_member_is_down)
 {
     struct node_view_member *self = &harness.node.members[0];
     self->is_voter = true;
@@ -253,7 +253,8 @@ START_TEST(autopilot_says_429_when_a_member_does_not_answer)
                        "\"Leader\":\"7\",\"Voters\":[\"7\"]}");
     self->is_alive = false;
     ck_assert_uint_eq(get("/v1/operator/autopilot/health")->status, 429);
-    ck_assert_uint_eq(get("/v1/operator/autopilot/state")->status, 429);
+    ck_assert_uint_eq(get("/v1/operator/autopilot/state")->status, 200);
+    ck_assert_contains(get("/v1/operator/autopilot/state")->body, "{\"Healthy\":false,");
 }
 END_TEST
 
@@ -334,7 +335,7 @@ TEST_SUITE(api_members)
     tcase_add_loop_test(tcase, refusal_says_why, 0, (int)(sizeof(refusals) / sizeof(refusals[0])));
     tcase_add_test(tcase, change_without_a_leader_is_not_done_and_one_whose_leader_went_is_unknown);
     tcase_add_test(tcase, operator_endpoints_answer_as_in_the_contract);
-    tcase_add_test(tcase, autopilot_says_429_when_a_member_does_not_answer);
+    tcase_add_test(tcase, only_autopilot_health_fails_when_a_member_is_down);
     tcase_add_test(tcase, autopilot_configuration_is_what_holds);
     tcase_add_loop_test(tcase, autopilot_takes_what_holds_anyway, 0,
                         (int)(sizeof(autopilot_held) / sizeof(autopilot_held[0])));
