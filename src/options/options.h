@@ -47,7 +47,7 @@ struct options_peer {
     char address[OPTIONS_ADDRESS_SIZE];
 };
 
-enum options_backup_format { OPTIONS_BACKUP_RAFTKV, OPTIONS_BACKUP_CONSUL };
+enum options_backup_format { OPTIONS_BACKUP_AUTO, OPTIONS_BACKUP_RAFTKV, OPTIONS_BACKUP_CONSUL };
 
 struct options {
     char node_id[OPTIONS_NAME_SIZE];

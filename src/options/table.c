@@ -198,14 +198,14 @@ static const struct options_row rows[] = {
      .kind = OPTIONS_COUNT,
      .value = "",
      .derived = "the highest level that this version supports",
-     .example = "1",
+     .example = "14",
      RANGE(RK_FEATURE_LEVEL_MIN, RK_FEATURE_LEVEL_MAX),
+     .below_min = "remove this setting from all members",
      AT(feature_level_max),
-     .help = "Highest feature level that this node reports as supported. The cluster accepts a "
-             "write only if every member supports the feature level that the write needs. To keep "
-             "a downgrade possible, set this to the cluster's current level on each member as you "
-             "upgrade it. Remove the setting once you no longer need to downgrade. A new cluster "
-             "enables key history only if all members allow level 7 or higher."},
+     .help = "Highest feature level that this node reports as supported. The value 14 on any "
+             "member holds the cluster at that level, which keeps the way back to 0.9.0 open. "
+             "Remove the setting once you no longer need that. A node does not start with a lower "
+             "value."},
     {.section = "Service discovery settings",
      .key = "dns-listen",
      .kind = OPTIONS_ADDRESS,
@@ -610,12 +610,13 @@ static const struct options_row rows[] = {
              "more after a restore."},
     {.key = "backup-format",
      .kind = OPTIONS_CHOICE,
-     .value = "raftkv",
-     .words = "raftkv|consul",
+     .value = "auto",
+     .words = "auto|raftkv|consul",
      AT(backup_format),
      .help = "Format of the backups that this node writes. `consul` wraps the backup in the "
-             "archive that `consul snapshot save` requires. A node restores both formats, "
-             "regardless of this setting."},
+             "archive that `consul snapshot save` requires, which takes longer. `auto` does so "
+             "only for downloads by Go's HTTP client, which that command uses. A node restores "
+             "both formats, regardless of this setting."},
     {.section = "Process settings",
      .key = "http-threads",
      .kind = OPTIONS_COUNT,

@@ -37,6 +37,7 @@ struct options_row {
     const char *words;   /* for choices: "a|b|c" */
     uint32_t offset;     /* in struct options */
     const char *help;
+    const char *below_min; /* for counts: advice if the value is below `min`, or NULL */
 };
 
 /* Returns all rows in the order of --help. */

@@ -475,9 +475,15 @@ enum rk_status options_row_set(const struct options_row *row, const char *text,
     } else {
         status = set_number(row, value, options);
     }
-    if (status != RK_OK) {
-        say_allowed(row, value, why, why_size);
-        return RK_INVALID;
+    if (status == RK_OK) {
+        return RK_OK;
     }
-    return RK_OK;
+    uint64_t count = 0;
+    if (row->below_min != NULL && rk_parse_u64(value, &count) == RK_OK && count < row->min) {
+        snprintf(why, why_size, "this version needs at least %llu; %s",
+                 (unsigned long long)row->min, row->below_min);
+    } else {
+        say_allowed(row, value, why, why_size);
+    }
+    return RK_INVALID;
 }

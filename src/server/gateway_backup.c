@@ -4,6 +4,7 @@
  * long as he likes: a reader that takes too little at a time is cut off by the server (is_bulk), and
  * every one after an hour. */
 #include <stdio.h>
+#include <string.h>
 
 #include "backup/backup_file.h"
 #include "base/clock.h"
@@ -47,6 +48,20 @@ static void backup_close(struct http_stream *stream)
     rk_heap_free(backup);
 }
 
+/* Consul's archive needs a second pass over the state, so by default only the client that depends on it
+ * gets it. The `consul` command differs from others only in sending the default User-Agent of Go. */
+static bool wants_archive(const struct call *call)
+{
+    static const char go[] = "Go-http-client/";
+    const enum options_backup_format format = call->loop->gateway->options->backup_format;
+    const char *agent = http_request_header(call->api.request, "User-Agent");
+
+    if (format != OPTIONS_BACKUP_AUTO) {
+        return format == OPTIONS_BACKUP_CONSUL;
+    }
+    return agent != NULL && strncmp(agent, go, strlen(go)) == 0;
+}
+
 struct http_stream *gateway_backup_new(const struct call *call, const struct sm_root *root)
 {
     const struct gateway_loop *loop = call->loop;
@@ -55,7 +70,7 @@ struct http_stream *gateway_backup_new(const struct call *call, const struct sm_
         .id = {.term = root->last_term, .index = root->last_applied},
         .made_ms = rk_wall_ms(),
         .key = keyring_wanted(),
-        .is_wrapped = loop->gateway->options->backup_format == OPTIONS_BACKUP_CONSUL,
+        .is_wrapped = wants_archive(call),
     };
 
     (void)snprintf(about.cluster_id, sizeof(about.cluster_id), "%s", loop->view.cluster_id);

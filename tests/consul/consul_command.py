@@ -36,7 +36,7 @@ COMMANDS = [
 
 
 def scenario():
-    cluster = ScenarioCluster(True, "--backup-format", "consul")
+    cluster = ScenarioCluster(True)
     cluster.make_leader(3)
     variables = cluster.client_variables(cluster.admin)
 

@@ -1,6 +1,6 @@
 #!/bin/bash
-# With backup-format = consul, a node wraps its backups in Consul's archive. Every node restores both formats,
-# and no node restores a snapshot of Consul itself.
+# A node wraps a backup in Consul's archive for the `consul` command, or for everyone with backup-format = consul.
+# Every node restores both formats, and no node restores a snapshot of Consul itself.
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
 
@@ -11,7 +11,13 @@ restore() { # NODE FILE
     RAFTKV_ADDR=$(url "$1") "$raftkv" snapshot restore "$2" >/dev/null || fail "restore $2 at node $1"
 }
 
+expect_start() { # NODE USER-AGENT FIRST-BYTES
+    fetch "$1" /v1/snapshot -f -A "$2" -o "$WORK/download" || fail "no backup at node $1"
+    [ "$(gzip -dc "$WORK/download" | head -c ${#3})" = "$3" ] || fail "node $1 sent $2 the wrong format"
+}
+
 cluster_new 3
+EXTRA[3]="--backup-format raftkv"
 EXTRA[1]="--backup-format consul"
 cluster_start
 head -c 300000 /dev/urandom >"$WORK/value"
@@ -19,7 +25,11 @@ put 1 large "@$WORK/value"
 put 1 a saved
 RAFTKV_ADDR=$(url 1) "$raftkv" snapshot save "$WORK/wrapped" >/dev/null || fail "save at node 1"
 RAFTKV_ADDR=$(url 2) "$raftkv" snapshot save "$WORK/plain" >/dev/null || fail "save at node 2"
-[ "$(gzip -dc "$WORK/plain" | head -c 4)" = RKSN ] || fail "the default format has changed"
+[ "$(gzip -dc "$WORK/plain" | head -c 4)" = RKSN ] || fail "raftkv got the slower format"
+expect_start 2 Go-http-client/1.1 meta.json
+expect_start 2 curl/8.0 RKSN
+expect_start 2 '' RKSN
+expect_start 3 Go-http-client/1.1 RKSN
 "$raftkv" snapshot inspect "$WORK/wrapped" | grep -q '^keys  *2$' || fail "inspect"
 
 # These are the checks that `consul snapshot save` makes.

@@ -189,6 +189,27 @@ START_TEST(variables_of_others_are_let_pass)
 }
 END_TEST
 
+START_TEST(feature_level_below_the_lowest_must_be_removed)
+{
+    static const char advice[] = "needs at least 14; remove this setting";
+    static const char file[] = "feature-level-max = 1\n";
+
+    ck_assert_msg(load("--feature-level-max=14") == RK_OK, "%s", message);
+    ck_assert_uint_eq(options.feature_level_max, 14);
+    ck_assert_int_eq(load("--feature-level-max=99"), RK_INVALID);
+    ck_assert_says("allowed: 14 to");
+
+    ck_assert_int_eq(load("--feature-level-max=13"), RK_INVALID);
+    ck_assert_says(advice);
+    ck_assert_int_eq(apply(file, strlen(file)), RK_INVALID);
+    ck_assert_says(advice);
+    ck_assert_int_eq(setenv("RAFTKV_FEATURE_LEVEL_MAX", "13", 1), 0);
+    ck_assert_int_eq(load(NULL), RK_INVALID);
+    ck_assert_says(advice);
+    ck_assert_int_eq(unsetenv("RAFTKV_FEATURE_LEVEL_MAX"), 0);
+}
+END_TEST
+
 START_TEST(check_makes_no_directory)
 {
     ck_assert_msg(load(NULL) == RK_OK, "%s", message);
@@ -261,6 +282,7 @@ TEST_SUITE(options_text)
     tcase_add_test(tcase, units_are_read_in_flags_and_variables_too);
     tcase_add_test(tcase, misspelt_flag_and_variable_name_the_nearest);
     tcase_add_loop_test(tcase, variables_of_others_are_let_pass, 0, COUNT(others));
+    tcase_add_test(tcase, feature_level_below_the_lowest_must_be_removed);
     tcase_add_test(tcase, check_makes_no_directory);
     tcase_add_test(tcase, pipe_without_a_writer_is_given_up);
     tcase_add_test(tcase, pipe_is_read_to_its_end);
