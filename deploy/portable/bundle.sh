@@ -25,7 +25,7 @@ mkdir -p "$folder/lib" "$folder/loader" "$folder/licenses"
 program_add "$client" raftkv
 if [ -n "$server" ]; then
     program_add "$server" raftkvd
-    install "$here/install.sh" "$folder"
+    install "$here/install.sh" "$here/../check-settings.sh" "$folder"
     install -D -t "$folder/system" "$here/../raftkv-backup"
     install -m 644 "$here"/../raftkv*.service "$here"/../raftkv*.timer "$here/../00-dynamic-user.conf" \
         "$here/../../etc/raftkv.conf" "$folder/system"

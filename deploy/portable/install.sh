@@ -85,11 +85,15 @@ fi
 
 umask 022
 mkdir -p /usr/local/bin /usr/local/etc/raftkv "$units" /usr/local/libexec/raftkv
-# The old programs stay in place until the new ones are complete and have run.
+# The old programs stay in place until the new ones are complete, have run, and have accepted the settings.
 rm -rf "$target.new" "$target.old"
 cp -R "$here/." "$target.new"
 chmod -R a+rX "$target.new"
 "$target.new/raftkvd" --version || die "these programs do not run on this machine"
+if ! "$target.new/check-settings.sh" /usr/local/bin /usr/local/etc/raftkv; then
+    rm -rf "$target.new"
+    exit 1
+fi
 [ ! -e "$target" ] || mv "$target" "$target.old"
 mv "$target.new" "$target"
 rm -rf "$target.old"

@@ -71,6 +71,20 @@ previous_release_is_set_up() {
     done
 }
 
+# This system is not a member, because the test stops its node.
+upgrade_is_refused_if_the_node_would_not_start() {
+    local installer='dpkg --install /srv/new.deb'
+    systems_boot 4
+    release_install old 4
+    if [ "$FORM" = tarball ]; then
+        on 4 'rm -r raftkv-*-linux-*; tar -xf /srv/new.tar.gz; sudo systemctl enable --now raftkvd'
+        installer='raftkv-*-linux-*/install.sh'
+    fi
+    cp "$(dirname "$0")"/{lib.sh,refused_settings.sh} "$SYSTEMS/4/root/srv"
+    on 4 "sudo /srv/refused_settings.sh $ETC $installer"
+    system_destroy 4
+}
+
 # The script is killed between deleting a link and moving its folder. Then n3 reboots, and n2 stays stopped.
 upgrade_is_interrupted() {
     for n in 3 2; do
@@ -173,6 +187,7 @@ survivor_is_recovered() {
 
 steps=(
     previous_release_is_set_up
+    upgrade_is_refused_if_the_node_would_not_start
     upgrade_is_interrupted
     upgrade_keeps_everything_in_real_folders
     member_and_proxy_are_downgraded_and_upgraded

@@ -132,6 +132,11 @@ upgrade_keeps_data_and_configuration_and_restarts_in_order() {
     grep ^dns-listen $CONF
 }
 
+upgrade_is_refused_if_the_node_would_not_start() {
+    /srv/refused_settings.sh /etc/raftkv dpkg --install /srv/new.deb
+    not says . dpkg --audit
+}
+
 watchdog_restarts_a_node_that_hangs() {
     mkdir -p $DROP_INS
     printf '[Service]\nWatchdogSec=3s\nWatchdogSignal=KILL\nRestartSec=0\n' >$DROP_INS/soon.conf
@@ -266,6 +271,7 @@ step confined_node_runs_checks_and_serves_dns
 step journal_has_priorities
 step backup_timer_saves_and_rotates_once_enabled
 step upgrade_keeps_data_and_configuration_and_restarts_in_order
+step upgrade_is_refused_if_the_node_would_not_start
 step watchdog_restarts_a_node_that_hangs
 step credentials_give_the_node_tls
 step removing_stops_the_node_and_keeps_its_data

@@ -161,7 +161,7 @@ lintian_has_no_errors_or_warnings() {
 target_boots_and_ends() {
     cp -a target "$WORK/booted"
     rm "$WORK/booted/usr/sbin/policy-rc.d"
-    cp "$top"/tests/package/{installed.sh,lib.sh} "$WORK/booted/srv/"
+    cp "$top"/tests/package/{installed.sh,lib.sh,refused_settings.sh} "$WORK/booted/srv/"
     cp "$top/tests/package/installed.service" "$WORK/booted/etc/systemd/system/"
     system_boot "$CGROUP" "$WORK/booted" --private-network systemd.unit=installed.service \
         systemd.setenv=RK_LOOPBACK_ONLY=1
