@@ -7,7 +7,7 @@ const RESULTS_MAX = 30;
 const EXCERPT_LENGTH = 240;
 // A guide usually answers a question better than a list of fields, and users rarely want internals or history.
 const WEIGHTS = [
-  [/internals\/|^(ARCHITECTURE|CHANGELOG|CONTRIBUTING|tests)|older-releases|index.html#(pages|operations|apps-.*|reference)$/, 0.3],
+  [/internals\/|^(ARCHITECTURE|CHANGELOG|CONTRIBUTING|tests)|index.html#(pages|operations|apps-.*|reference)$/, 0.3],
   [/reference\/(api\/|cli\/|glossary)/, 0.7],
   [/./, 1],
 ];
