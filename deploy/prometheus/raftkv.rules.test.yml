@@ -434,8 +434,8 @@ tests:
   - name: RaftKVCertificateNeedsRenewal
     interval: 1m
     input_series:
-      - series: raftkv_tls_certificate_expiry_timestamp_seconds{job="raftkv",instance="a"}
-        values: 1210800x29 9000000x30
+      - series: raftkv_tls_certificate_renewal_timestamp_seconds{job="raftkv",instance="a"}
+        values: 1200x29 9000000x30
       - series: raftkv_tls_certificate_expiry_timestamp_seconds{job="raftkv",instance="b"}
         values: 7777200x60
       - series: raftkv_tls_certificate_renewal_timestamp_seconds{job="raftkv",instance="b"}

@@ -202,10 +202,7 @@ groups:
           runbook: docs/operations/logging.md#log-buffering
 
       - alert: RaftKVCertificateNeedsRenewal
-        # Nodes up to release 0.5.0 report only the expiry.
-        expr: >-
-          (raftkv_tls_certificate_renewal_timestamp_seconds
-          or raftkv_tls_certificate_expiry_timestamp_seconds - 14 * 86400) < time()
+        expr: raftkv_tls_certificate_renewal_timestamp_seconds < time()
         labels: {severity: warning}
         annotations:
           summary: "A TLS certificate or CA of {{ $labels.instance }} is due for renewal"

@@ -61,7 +61,7 @@ spec:
           env:
             - name: POD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
-            # Empty pods must not outvote one that has data. This is a variable because 0.4.0 rejects unknown flags.
+            # Empty pods must not outvote one that has data.
             - {name: RAFTKV_BOOTSTRAP_WAIT, value: all}
             {{- if $secrets.tls }}
             - {name: RAFTKV_TLS_CA, value: /etc/raftkv/tls/ca.pem}
