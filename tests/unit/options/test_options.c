@@ -1,5 +1,4 @@
-/* The configuration: what is accepted, what wins, and that a refusal is one line that says where,
- * which key, which value and what is allowed (design.md 1). */
+/* Which settings are accepted, which source wins, and what a refusal says. */
 #include <sched.h>
 #include <stdlib.h>
 #include <string.h>
