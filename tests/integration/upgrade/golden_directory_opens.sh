@@ -77,9 +77,10 @@ for name in level-7 level-7-snapshot; do
     node_stop 1
 done
 
-# Replaying this log must evict the same versions of twenty busy keys, and none of the quiet key.
+# Replaying this log must evict the same versions of twenty busy keys, and none of the quiet key. The rise of the feature level
+# then starts the timeline of the full history, which evicts two more.
 directory_open level-8
-expect_field history/config '[.Size, .Versions, .Evictions]' '[16322,79,223]'
+expect_field history/config '[.Size, .Versions, .Evictions]' '[16197,77,225]'
 expect_field 'kv/config/quiet?history' 'map(.Value)' '["Mg==","MQ=="]'
 node_stop 1
 
@@ -185,7 +186,8 @@ for name in level-11-apps level-11-apps-snapshot; do
     expect_field apps/freezes 'map([.Prefix, .Message, .Until])' '[["frozen-","Sale",null]]'
     expect_field apps/status/frozen-passed '[.Freeze.Promoted, .Rollout.Version]' '[true,2]'
     expect_field apps/status/frozen-waiting '[.Freeze.Promoted, .Deferred]' '[false,true]'
-    as "$TOKEN" 409 PUT 1 'apps/freeze/frozen-?ttl=1h' -H 'X-Raftkv-Message: Deploy' # raises the feature level
+    # Another caller cannot shorten the freeze.
+    as "$TOKEN" 409 PUT 1 'apps/freeze/frozen-?ttl=1h' -H 'X-Raftkv-Message: Deploy' --interface 127.0.0.2
     as "$TOKEN" 200 DELETE 1 apps/freeze/frozen-
     wait_for 10 "the deferred change" has_field apps/status/frozen-waiting .Rollout.Version 2
 

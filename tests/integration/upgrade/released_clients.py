@@ -8,12 +8,14 @@ import itertools
 import json
 import os
 import shutil
+import socket
 import subprocess
 import sys
 import unittest
 from pathlib import Path
 
 from harness.cases import cases_in, check, run_cases, same
+from harness.client import try_request
 from harness.cluster import Cluster
 from harness.processes import free_port
 from harness.waiting import DEADLINE_FACTOR, wait_for, wait_for_value
@@ -86,8 +88,6 @@ def test_keys_are_written(node):
 
 
 def test_writes_are_previewed(node):
-    if "--dry-run" not in raftkv("help", "kv", "put"):
-        raise unittest.SkipTest("this CLI has no previews")
     tree_store("preview")
     for name in ("key", "both", *NOT_KEYS):
         check(name in raftkv("kv", "put", f"preview/{name}", "new", "--dry-run"), f"no preview of {name}")
@@ -156,9 +156,35 @@ def test_cluster_is_inspected(node):
 
 
 def test_backup_is_saved(node):
-    """An older CLI verifies a backup of a higher feature level if it knows all of its records."""
+    """A released CLI saves the backup of a higher feature level, but need not read it."""
     raftkv("snapshot", "save", "backup")
-    raftkv("snapshot", "verify", "backup")
+    if not SOURCE:
+        raftkv("snapshot", "verify", "backup")
+    raftkv("kv", "put", "after-backup/key", "1")
+    same(node.request("PUT", "/v1/snapshot", Path("backup").read_bytes(), token=TOKEN).status, 200)
+    same(tree_of(node, "after-backup"), {})
+
+
+def test_proxy_stands_for_its_machine(node):
+    """Keys, a lock, and an instance whose check the proxy runs itself."""
+    proxy = f"127.0.0.1:{free_port()}"
+    Path("proxy-token").write_text(TOKEN)
+
+    def checks():
+        return [(it["Node"], it["Status"]) for it in node.json("/v1/health/checks/local", token=TOKEN)]
+
+    command = [RAFTKV, "proxy", "--listen", proxy, "--node", "machine", "--local-checks",
+               "--default-token-file", os.path.abspath("proxy-token")]
+    with running("proxy", command), socket.create_server(("127.0.0.1", 0)) as target:
+        wait_for("the proxy", lambda: try_request(proxy, "PUT", "/v1/kv/proxy/key", "1").status == 200)
+        same(tree_of(node, "proxy"), {"key": "1"})
+        same(raftkv("kv", "get", "proxy/key", "--addr", proxy).strip(), "1")
+        same(raftkv("lock", "proxy/lock", "--addr", proxy, "--", "echo", "ran"), "ran\n")
+        port = target.getsockname()[1]
+        service = {"Name": "local", "Port": port, "Check": {"TCP": f"127.0.0.1:{port}", "Interval": "1s"}}
+        same(try_request(proxy, "PUT", "/v1/agent/service/register", service).status, 200)
+        wait_for_value("the local check", checks, [("machine", "passing")], 15)
+        same(len(json.loads(try_request(proxy, "GET", "/v1/health/service/local?passing").body)), 1)
 
 
 def rollouts_reach(node, name, command, **environment):
@@ -213,6 +239,9 @@ def main():
         node = cluster.wait_for_leader()
         response = node.request("PUT", "/v1/acl/bootstrap?insecure-peers", {"BootstrapSecret": TOKEN})
         same(response.status, 200, response.body)
+        highest = node.json("/v1/status/node", token=TOKEN)["feature_level_max"]
+        wait_for_value("the highest feature level",
+                       lambda: node.json("/v1/status/node", token=TOKEN)["feature_level"], highest)
         os.chdir(cluster.directory)
         os.environ.update(RAFTKV_ADDR=f"http://{node.client}", RAFTKV_TOKEN=TOKEN, no_proxy="*")
         libraries = [python_library_follows_rollouts, go_library_follows_rollouts] if SOURCE else []

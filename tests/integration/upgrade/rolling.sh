@@ -1,22 +1,18 @@
 #!/bin/bash
-# rolling.sh -- the steps that the tests of an upgrade from a release share. Source it after lib.sh, with OLD_LEVEL set
-# to that release's feature level. OLD_RAFTKVD names its raftkvd, with its raftkv in the same directory. Without it,
-# this version runs at that level.
-# shellcheck disable=SC2317,SC2034 # wait_for calls the conditions, and lib.sh reads EXTRA
+# rolling.sh -- the steps of previous_release_is_upgraded.sh. Source it after versions.sh.
+# shellcheck disable=SC2317 # wait_for calls the conditions
 
 ROOT=5ec2e75e-0000-4000-8000-000000000000
-declare -A SERVER=([old]=${OLD_RAFTKVD:-$RAFTKVD} [new]=$RAFTKVD)
-declare -A CLI=([old]=$RK_BUILD/raftkv [new]=$RK_BUILD/raftkv)
-[ -z "${OLD_RAFTKVD:-}" ] || CLI[old]=$(dirname "$OLD_RAFTKVD")/raftkv
 ROUND=0 TOKENS=()
-LIMITED_NODE= # stays at OLD_LEVEL until the last upgrade, if using the old features would raise the level
+LIMITED_NODE= # stays at OLD_LEVEL through feature-level-max
 COMPARED=. # a jq filter for the parts of the history that must not change
 
-start_version() { # VERSION NODE
-    EXTRA[$2]=
-    [[ $1 = new || -n ${OLD_RAFTKVD:-} ]] || EXTRA[$2]="--feature-level-max $OLD_LEVEL"
-    [ "$2" != "$LIMITED_NODE" ] || EXTRA[$2]="--feature-level-max $OLD_LEVEL"
-    RAFTKVD=${SERVER[$1]} node_start "$2"
+member_start() { # VERSION NODE
+    if [ "$2" = "$LIMITED_NODE" ]; then
+        version_start "$1" "$2" "$OLD_LEVEL"
+    else
+        version_start "$1" "$2"
+    fi
 }
 
 cli() { # VERSION NODE ARGUMENT...
@@ -134,7 +130,7 @@ use_old_features() { # CLI_VERSION NODE
     as "$ROOT" 200 PUT "$2" agent/service/register -d '{"Name": "dead", "Check": {"TTL": "1h"}}'
     history_read "$2"
     HISTORY=$BODY
-    [ "$OLD_LEVEL" -lt 9 ] || use_apps "$@"
+    use_apps "$@"
 }
 
 expect_data() { # NODE
@@ -150,7 +146,7 @@ expect_data() { # NODE
         fail "node $1 has the history $BODY instead of $HISTORY"
     as "$ROOT" 200 GET "$1" health/checks/web
     [ "$(jq 'map(select(.Status == "passing")) | length' <<<"$BODY")" = $ROUND ] || fail "node $1 has the checks $BODY"
-    [ "$OLD_LEVEL" -lt 9 ] || expect_apps "$1"
+    expect_apps "$1"
 }
 
 expect_lock() { # NODE
@@ -171,7 +167,7 @@ roll_to() { # VERSION
         node_stop "$i"
         [ "$i" != $first ] || put_range "$LEADER" load-filler 1 1000
         writers_advance load 20
-        start_version "$1" "$i"
+        member_start "$1" "$i"
         cluster_wait
         expect_data "$i"
         expect_lock "$i"
@@ -185,7 +181,7 @@ restart_as() {
     local i
     nodes_kill 1 2 3
     for i in 1 2 3; do
-        start_version "$1" "$i"
+        member_start "$1" "$i"
     done
     cluster_wait
 }
@@ -196,7 +192,7 @@ move_backup() { # FROM_VERSION TO_VERSION
     restart_as "$2"
     cli "$2" 2 snapshot restore "$WORK/backup-$1"
     # A restore starts the rollout again.
-    [ "$OLD_LEVEL" -lt 9 ] || wait_for 20 "the pause after a restore" canary_reaches_pause 3
+    wait_for 20 "the pause after a restore" canary_reaches_pause 3
     expect_data 3
 }
 
@@ -211,12 +207,12 @@ expect_refusal() {
     wait_for 20 "all nodes at the same index" nodes_are_level
     node_stop 3
     before=$(stored_data)
-    start_version old 3
+    member_start old 3
     node_wait 3
     [ "$ENDED" = 1 ] || fail "the previous release exited with status $ENDED"
     [[ $(tail -n 3 "$WORK/n3.log") =~ too\ old|this\ version\ cannot\ read ]] || fail "the previous release gave no reason"
     [ "$(stored_data)" = "$before" ] || fail "the previous release changed the data directory"
-    start_version new 3
+    member_start new 3
     cluster_wait
     expect_data 3
 }
@@ -231,7 +227,7 @@ upgrade_and_downgrade() {
     local i crashed version
     cluster_new 3 --acl on --snapshot-entries 100 --trailing-entries 300 --reap-critical-after 1s
     for i in 1 2 3; do
-        start_version old "$i"
+        member_start old "$i"
     done
     cluster_wait
     populate
@@ -241,7 +237,7 @@ upgrade_and_downgrade() {
     roll_to new
     crashed=$LEADER
     node_kill "$crashed"
-    start_version new "$crashed"
+    member_start new "$crashed"
     cluster_wait
     use_old_features old "$crashed"
     wait_for 30 "the removal of a dead instance" dead_instance_is_removed
@@ -249,7 +245,7 @@ upgrade_and_downgrade() {
 
     writers_stop load
     load_verify_all load
-    note "upgraded from and downgraded to ${OLD_RAFTKVD:-feature level $OLD_LEVEL}: $LOAD"
+    note "upgraded from and downgraded to $OLD_VERSION: $LOAD"
 
     for version in new old; do
         restart_as $version
@@ -261,20 +257,5 @@ upgrade_and_downgrade() {
     move_backup old new
     move_backup new old
 
-    LIMITED_NODE=
     restart_as new
-}
-
-# expect_no_downgrade_after COMMAND...: the command uses a feature that the old release lacks. It is retried, because
-# the leader may need a heartbeat to learn the level of a member that has just restarted.
-expect_no_downgrade_after() {
-    wait_for 20 "a new feature" "$@"
-    expect_refusal
-    put_range 1 load-filler 1 300 # a snapshot replaces the new log entries
-    expect_refusal
-}
-
-expect_no_damage() {
-    load_verify_all load
-    ! grep -E 'event=(replica_differs|damaged|log_shorter)' "$WORK"/n?.log || fail "a node had to be repaired"
 }

@@ -1,8 +1,8 @@
 #!/bin/bash
-# The previous release sets up a secured cluster and a proxy. They are upgraded and downgraded in a random order, while
-# programs behind the proxy write and hold a lock, for which two commands of that release wait. No acknowledged write,
-# lock or instance is lost, no lookup misses an instance, and no file is edited. The feature level stays below that of
-# lock queues until a command of the new version waits too. Each waiter then gets one turn. SEED selects the order.
+# The previous release sets up a cluster with TLS and ACLs at a low feature level, and two named proxies. They are upgraded,
+# downgraded and upgraded again in a random order, while a rollout runs, and programs behind the proxies write, hold a lock and
+# wait for it. No acknowledged write, lock or instance is lost, no lookup misses an instance, and no file is edited. Only the last
+# upgrade has no feature-level-max, so it opens the next level. Each waiter then gets one turn. SEED selects the order.
 # shellcheck disable=SC2317 # wait_for calls the conditions
 if [ "${1:-}" != --inside ]; then
     if ! unshare --net ip link set lo up 2>/dev/null; then
@@ -27,10 +27,20 @@ END
 
 NEW_RELEASE=$(dirname "$(command -v raftkvd)")
 PATH=$OLD_RELEASE:$PATH
-QUEUE_LEVEL=14
+FIRST_LEVEL=12
+declare -A PROXY_PORT PROXY_PID
 
+# Sends a request through the proxy of m4, or of the machine in VIA.
 proxied() { # METHOD PATH [BODY]
-    curl -sf --noproxy '*' -m 30 -X "$1" ${3:+-d "$3"} "http://127.0.0.1:$PORT/v1/$2"
+    curl -sf --noproxy '*' -m 30 -X "$1" ${3:+-d "$3"} "http://127.0.0.1:${PROXY_PORT[${VIA:-m4}]}/v1/$2"
+}
+
+manage() { # METHOD PATH [CURL ARGUMENT...]
+    as "$(cat m1/private/management.token)" 200 "$1" 1 "$2" --cacert m1/ca.pem "${@:3}"
+}
+
+machine_of() { # INSTANCE
+    echo "m$((4 + ${1#web} % 2))"
 }
 
 keep_writing() {
@@ -42,12 +52,12 @@ keep_writing() {
     done
 }
 
-# Asks the proxy and each member in turn. One that is restarting may refuse, but no answer may lack an instance.
+# Asks each proxy and each member in turn. One that is restarting may refuse, but no answer may lack an instance.
 keep_looking_up() {
     local token server expected answer
     token=$(cat m1/private/management.token)
     while [ -e running ]; do
-        for server in "http://127.0.0.1:$PORT" "https://$NET".{1,2,3}:8500; do
+        for server in "${PROXY_PORT[@]/#/http://127.0.0.1:}" "https://$NET".{1,2,3}:8500; do
             expected=$(cat offered)
             answer=$(curl -sf --noproxy '*' -m 30 --cacert m1/ca.pem -H "X-Consul-Token: $token" \
                 "$server/v1/health/service/web?passing") || continue
@@ -113,14 +123,34 @@ member_restart() { # I
     wait_for 30 "n$1 to be ready" curl -sfm 5 -o /dev/null --noproxy '*' --cacert m1/ca.pem "https://$NET.$1:8500/readyz"
 }
 
-proxy_restart() {
-    kill -TERM "$proxy"
-    wait_for 20 "the proxy to exit" port_is_free "$PORT"
+proxy_restart() { # MACHINE
+    local command
+    mapfile -d '' command <"/proc/${PROXY_PID[$1]}/cmdline"
+    kill -TERM "${PROXY_PID[$1]}"
+    wait_for 20 "the proxy to exit" port_is_free "${PROXY_PORT[$1]}"
     # lib.sh searches n*.log for the reports of sanitizers.
-    RAFTKV_CLIENT_ENV=$WORK/m4/client.env raftkv "${proxy_command[@]:1}" >>new-proxy.log 2>&1 &
-    proxy=$!
-    CHILDREN+=("$proxy")
-    wait_for 30 "the proxy" proxied GET status/leader
+    RAFTKV_CLIENT_ENV=$WORK/$1/client.env raftkv "${command[@]:1}" >>"new-proxy-$1.log" 2>&1 &
+    PROXY_PID[$1]=$!
+    CHILDREN+=("$!")
+    VIA=$1 wait_for 30 "the proxy" proxied GET status/leader >/dev/null
+}
+
+# Starts the `raftkv app run` that PATH has now. Its program records the version with which it starts.
+copy_start() { # MACHINE
+    # shellcheck disable=SC2016 # the program expands it
+    RAFTKV_CLIENT_ENV=$WORK/$1/client.env raftkv app run shop --addr "127.0.0.1:${PROXY_PORT[$1]}" --port "900${1#m}" -- \
+        sh -c 'echo "$V" >>starts; exec tail -f /dev/null' 2>>"$1-app.err" &
+    copies+=("$!")
+    CHILDREN+=("$!")
+}
+
+rollout_is() { # JQ_CONDITION
+    manage GET apps/status/shop
+    jq -e "$1" <<<"$BODY" >/dev/null
+}
+
+starts_are() { # VERSIONS
+    [ "$(xargs <starts)" = "$1" ]
 }
 
 nothing_is_lost() {
@@ -131,8 +161,12 @@ nothing_is_lost() {
     [ "$(holder)" = "$first_holder" ] || fail "the lock's holder is $(holder), not $first_holder"
     contenders_are_unchanged
     for id in "${instances[@]}"; do
-        proxied PUT "agent/check/pass/service:$id" || fail "the instance $id is lost"
+        VIA=$(machine_of "$id") proxied PUT "agent/check/pass/service:$id" || fail "the instance $id is lost"
     done
+    proxied GET catalog/service/web | jq -e 'all(.Node == "worker-m\(4 + .ServicePort % 2)")' >/dev/null ||
+        fail "an instance is not listed under the name of its proxy"
+    wait_for 30 "the running rollout" rollout_is '.Rollout | [.State, .Version, .Ready, .Failures] == ["running", 2, 1, 0]'
+    starts_are 'a a b' || fail "the programs have started with the versions $(xargs <starts)"
     [ "$(proxied GET 'health/service/web?passing' | jq length)" = ${#instances[@]} ] || fail "not ${#instances[@]} instances"
     jq -nc '$ARGS.positional' --args "${instances[@]}" >offered.new && mv offered.new offered
     ! grep -vF ' lacks []' lookups || fail "an instance has left the lookups"
@@ -141,13 +175,13 @@ nothing_is_lost() {
 instance_add() {
     local number=${#instances[@]}
     instances+=("web$number")
-    proxied PUT agent/service/register \
+    VIA=$(machine_of "web$number") proxied PUT agent/service/register \
         "{\"Name\": \"web\", \"ID\": \"web$number\", \"Port\": $((8000 + number)), \"Check\": {\"TTL\": \"1h\"}}" ||
         fail "cannot register"
 }
 
-change_to() { # FOLDER_WITH_PROGRAMS
-    local waiting=('member_restart '{1,2,3} proxy_restart) next version
+change_to() { # FOLDER_WITH_PROGRAMS RESULTING_LEVEL
+    local waiting=('member_restart '{1,2,3} 'proxy_restart '{m4,m5}) next version
     on m1 snapshot save before.rkb >/dev/null || fail "cannot take a backup"
     PATH=$1:$PATH
     version=$(raftkvd --version | grep -oEm 1 '[0-9]+(\.[0-9]+){2}')
@@ -159,33 +193,49 @@ change_to() { # FOLDER_WITH_PROGRAMS
         nothing_is_lost
         instance_add
     done
-    for pid in $(node_pids 'm[123]') "$proxy"; do
+    for pid in $(node_pids 'm[123]') "${PROXY_PID[@]}"; do
         [ "$(dirname "$(readlink "/proc/$pid/exe")")" -ef "$1" ] || fail "process $pid does not run $version"
     done
     raftkv snapshot verify before.rkb >/dev/null || fail "$version rejects the other version's backup"
     rm before.rkb
-    # Configuring the key history raises the feature level as far as possible.
-    as "$(cat m1/private/management.token)" 200 PUT 1 history/config --cacert m1/ca.pem -d '{"Enabled": true}'
-    # Neither of these commands has to wait, so they need no queue.
     raftkv lock --addr "127.0.0.1:$PORT" jobs/free -- true || fail "$version cannot take a free lock"
     raftkv lock --addr "127.0.0.1:$PORT" --try jobs/lock -- true 2>/dev/null
     [ $? -eq 75 ] || fail "--try of $version does not report that the lock is held"
-    levels_are "<= $OLD_LEVEL" || fail "the feature levels are $(levels), although no new raftkv lock has waited"
+    wait_for 30 "feature level $2" levels_are "== $2"
     sha256sum --quiet -c settings || fail "a file of settings has changed"
 }
 
+export RAFTKV_FEATURE_LEVEL_MAX=$FIRST_LEVEL
 raftkv cluster init "n1=$NET.1" --dir m1 >/dev/null || fail "cannot found the cluster"
 for i in 2 3; do
     invite $i | raftkv cluster join --dir m$i >/dev/null || fail "n$i cannot join"
 done
-on m1 acl policy create jobs - <<<'key_prefix "jobs/" { policy = "write" } session_prefix "" { policy = "write" }' >/dev/null ||
+unset RAFTKV_FEATURE_LEVEL_MAX
+for i in 1 2 3; do
+    member_restart $i
+done
+manage PUT kv/shop.yaml -d 'v: a'
+on m1 app set shop --layer shop.yaml --steps 1,100% --bake 168h --ready-timeout 168h >/dev/null || fail "cannot define the app"
+on m1 acl policy create jobs - >/dev/null <<<'key_prefix "jobs/" { policy = "write" } session_prefix "" { policy = "write" }
+    app "shop" { policy = "read" } key "shop.yaml" { policy = "read" }' ||
     fail "cannot create the policy"
-ports_choose 1
-raftkv cluster invite --dir m1 --service web --policy jobs | raftkv cluster join --dir m4 --port "$PORT" >/dev/null ||
-    fail "the proxy cannot join"
-proxy=$(cat m4/proxy.pid)
-mapfile -d '' proxy_command <"/proc/$proxy/cmdline"
+ports_choose 2
+PROXY_PORT=([m4]=$PORT [m5]=$((PORT + 1)))
+for machine in m4 m5; do
+    raftkv cluster invite --dir m1 --service web --service shop --policy jobs |
+        raftkv cluster join --dir $machine --node worker-$machine --port "${PROXY_PORT[$machine]}" >/dev/null ||
+        fail "the proxy of $machine cannot join"
+    PROXY_PID[$machine]=$(cat $machine/proxy.pid)
+done
 sha256sum m?/raftkv.conf m?/*.env >settings
+
+copies=()
+touch starts
+copy_start m4
+copy_start m5
+wait_for 30 "both programs" rollout_is '.Instances | map([.Applied, .Health]) == [[1, "passing"], [1, "passing"]]'
+manage PUT kv/shop.yaml -d 'v: b'
+wait_for 30 "the canary" starts_are 'a a b'
 
 instances=()
 instance_add
@@ -202,19 +252,25 @@ exec {go}<>go
 contender_start holder m4 --addr "127.0.0.1:$PORT"
 wait_for 30 "the holder's turn" has_turns 1
 first_holder=$(holder)
-contender_start waiter-at-proxy m4 --addr "127.0.0.1:$PORT"
-contender_start waiter-at-members m1 --addr "https://$NET.1:8500,https://$NET.2:8500,https://$NET.3:8500"
-wait_for 30 "the sessions of the waiters" has_sessions 3
 nothing_is_lost
+levels_are "== $FIRST_LEVEL" || fail "the feature levels are $(levels) before the upgrade"
 
 RANDOM=${SEED:-1}
-change_to "$NEW_RELEASE"
-change_to "$OLD_RELEASE"
-change_to "$NEW_RELEASE"
+RAFTKV_FEATURE_LEVEL_MAX=$OLD_LEVEL change_to "$NEW_RELEASE" "$OLD_LEVEL"
 
+# These would have raised the level before the upgrade, because they wait in a queue.
+PATH=$OLD_RELEASE:$PATH contender_start waiter-at-proxy m5 --addr "127.0.0.1:${PROXY_PORT[m5]}"
+PATH=$OLD_RELEASE:$PATH contender_start waiter-at-members m1 --addr "https://$NET.1:8500,https://$NET.2:8500,https://$NET.3:8500"
 contender_start new-waiter m4 --addr "127.0.0.1:$PORT"
-wait_for 30 "the new waiter to raise the feature level" levels_are "== $QUEUE_LEVEL"
-nothing_is_lost
+wait_for 30 "the sessions of the waiters" has_sessions 4
+
+change_to "$OLD_RELEASE" "$OLD_LEVEL"
+change_to "$NEW_RELEASE" $((OLD_LEVEL + 1))
+
+manage PUT 'apps/promote/shop?all'
+wait_for 30 "the other program to get the change" starts_are 'a a b b'
+kill -TERM "${copies[@]}"
+wait "${copies[@]}"
 
 # Each turn lasts for ten writes, which gives a second holder the time to show itself.
 for ((turn = 1; turn <= ${#contenders[@]}; turn++)); do
@@ -234,6 +290,6 @@ note "the turns went to $(awk '$1 == "begin" { print $2 }' turns | xargs)"
 
 rm running
 wait $writer $reader
-[ "$(cut -d ' ' -f 1 lookups | sort -u | wc -l)" -eq 4 ] || fail "a server has answered no lookup"
+[ "$(cut -d ' ' -f 1 lookups | sort -u | wc -l)" -eq 5 ] || fail "a server has answered no lookup"
 note "$(wc -l <acknowledged) writes were acknowledged, and $(wc -l <lookups) lookups were complete"
 machines_finish

@@ -13,9 +13,6 @@ from harness.cases import cases_in, check, same
 OLD_RELEASE, OLD_LEVEL = Path(os.environ["OLD_RELEASE"]), int(os.environ["OLD_LEVEL"])
 HERE = Path(__file__).resolve().parent
 COPIES = 4
-EVIDENCE_LEVEL = 11
-APPS_LEVEL_MAX = 12  # the later levels change nothing for apps, and only registrations and locks raise them
-STARTING_LEVEL = APPS_LEVEL_MAX if OLD_LEVEL == 13 else OLD_LEVEL  # 0.8.0 began below its highest level
 KVLOAD = BUILD / "tests/integration/kvload"
 ACKS = Path("acks")  # the outcome of each write of the load
 
@@ -25,8 +22,8 @@ def old_wrapper(port):
 
 
 def old_python_client(port):
-    """Version 0.3.0 has its own app_client.py. The one in `library` calls the library of a later release."""
-    path = f"{OLD_RELEASE}:{OLD_RELEASE / 'python'}:{HERE / 'library'}:{HERE.parents[1] / 'support'}"
+    """The app_client.py in `library` calls the release's library."""
+    path = f"{OLD_RELEASE / 'python'}:{HERE / 'library'}:{HERE.parents[1] / 'support'}"
     return ["env", f"PYTHONPATH={path}", "PYTHONSAFEPATH=1", "no_proxy=*", sys.executable,
             HERE.parent / "apps/sample_service.py", str(port)]
 
@@ -73,14 +70,6 @@ def feature_level(fleet):
     return fleet.get("/v1/status/node")["feature_level"]
 
 
-def raise_to_highest_level(fleet):
-    """Retries, because the leader may not know the level of a member that has just restarted."""
-    def is_raised():
-        fleet.put("/v1/history/config", {"Enabled": True})
-        return feature_level(fleet) == max(STARTING_LEVEL, APPS_LEVEL_MAX)
-    wait("the highest feature level", is_raised)
-
-
 def roll_out(fleet):
     before = len(fleet.starts())
     fleet.set_policy(steps="1,100%")
@@ -115,15 +104,7 @@ def test_new_leader_drives_rollouts_with_old_followers(fleet):
         make_leader(fleet, first)
     fail_while_baking(fleet, "503-later")
     roll_out(fleet)
-    same(feature_level(fleet), STARTING_LEVEL, "the feature level")
-
-
-def test_refused_hotfix_names_an_old_member(fleet):
-    if OLD_LEVEL < EVIDENCE_LEVEL:
-        first, *old_nodes = fleet.cluster.nodes
-        make_leader(fleet, first)
-        endings = tuple(f"too old for hotfixes: {node.name}".encode() for node in old_nodes)
-        wait("the refusal", lambda: first.request("GET", f"/v1/apps/hotfix?key={KEY}").body.endswith(endings))
+    same(feature_level(fleet), OLD_LEVEL, "the feature level")
 
 
 def test_running_rollout_survives(fleet):
@@ -140,8 +121,7 @@ def test_running_rollout_survives(fleet):
         fleet.wait_for_rollout(State="running", Ready=1, Version=version)
         fleet.wait_for_canary(release)
         fleet.set_policy(steps="1,100%", bake="2h")
-        wait("a change of the app to raise the feature level", lambda: feature_level(fleet) >= EVIDENCE_LEVEL)
-        raise_to_highest_level(fleet)
+        wait("the next feature level", lambda: feature_level(fleet) == OLD_LEVEL + 1)
         fleet.wait_for_rollout(State="running", Ready=1, Version=version)
         fleet.set_policy(steps="1,100%")
         fleet.wait_for_rollout(State="succeeded", Failures=0, Version=version)

@@ -2,13 +2,12 @@
 import os
 
 import running
-from harness.cases import check, same
+from harness.cases import same
 from request_log import RequestLog
 from running import PAUSED, PROBE, run_all
-from running_shop import Shop, expect, expect_events, expect_text, stop, text
+from running_shop import Shop, expect, expect_events, expect_text, stop
 
 OLD_LEVEL = int(os.environ["OLD_LEVEL"])
-OLD_HAS_HEARTBEATS = OLD_LEVEL >= 10
 SHARED_CASES = [
     running.test_instance_leaves_discovery_before_the_program_stops,
     running.test_validator_rejects_without_revealing_settings,
@@ -23,21 +22,15 @@ def upgrade(shop: Shop) -> None:
     shop.node.stop()
     shop.node.program = os.environ["NEW_RAFTKVD"]
     shop.start_node()
-    shop.define(Policy=PAUSED | {"ReadyTimeout": "11m"})  # raises feature level 9 to 10
-    shop.api("PUT", "history/config", {"Enabled": True})  # raises it to the highest that concerns apps
-    status = shop.api("GET", "status/node")
-    # Since 0.9.0, a new cluster begins above that level.
-    same(status["feature_level"], OLD_LEVEL if OLD_LEVEL >= 14 else 12, "the feature level")
+    expect(lambda: shop.api("GET", "status/node")["feature_level"], OLD_LEVEL + 1)
 
 
-def test_canary_sends_heartbeats_after_the_upgrade_without_a_restart(shop: Shop) -> None:
+def test_canary_follows_the_upgrade_without_a_restart(shop: Shop) -> None:
     log = RequestLog(shop.node.client)
     shop.define(Policy=PAUSED)
     shop.serve(log.flag, "--ttl", "3s", *PROBE)
     shop.put("b")
     expect(shop.rollout, "paused")
-    has_fallen_back = any("/v1/apps/report/" in request for request in log.requests)
-    same(has_fallen_back, not OLD_HAS_HEARTBEATS, "the use of the older protocol")
     created = [it["CreateIndex"] for it in shop.checks()]
     upgrade(shop)
     log.wait_until_idle()
@@ -46,16 +39,6 @@ def test_canary_sends_heartbeats_after_the_upgrade_without_a_restart(shop: Shop)
     log.wait_until_idle()
     same((shop.state(), [it["CreateIndex"] for it in shop.checks()]), ("passing 2", created))
     expect_events("start a, stop, start b")
-
-
-def test_request_counts_are_not_ignored_silently(shop: Shop) -> None:
-    log, warning = RequestLog(shop.node.client), "--metrics has no effect"
-    shop.serve(log.flag, "--ttl", "3s", "--metrics", "http:/metrics")
-    if OLD_HAS_HEARTBEATS:
-        log.wait_until_idle()
-        check(warning not in text("log"), "the wrapper warns about a server that accepts request counts")
-    else:
-        expect_text("log", warning)
 
 
 def test_releases_take_an_instance_over_from_each_other(shop: Shop) -> None:

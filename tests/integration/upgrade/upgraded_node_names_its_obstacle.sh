@@ -1,0 +1,77 @@
+#!/bin/bash
+# While a member that is down or has a low feature-level-max keeps the cluster below the level at which this version serves, the
+# first upgraded node is not ready and names that member, and the others serve. The remedies that it suggests work.
+# shellcheck source-path=SCRIPTDIR source=../lib.sh
+. "$(dirname "$0")/../lib.sh"
+# shellcheck source-path=SCRIPTDIR source=versions.sh
+. "$HERE/versions.sh"
+
+LOW=$((OLD_LEVEL - 1))
+
+expect_obstacle() { # UPGRADED_NODE OBSTACLE_NODE
+    wait_for 20 "node $1 to name node $2" readyz_says "$1" "\"n$2\""
+    http GET "$(url "$1")/readyz"
+    expect_status 503
+    expect_body 'feature level'
+    REASON=$BODY
+    note "$REASON"
+
+    http PUT "$(url "$1")/v1/kv/held" -d 1
+    expect_status 500
+    [ "$(header X-Raftkv-Outcome)" = not-done ] || fail "the outcome is '$(header X-Raftkv-Outcome)'"
+    put "$LEADER" meanwhile "$1"
+    as '' 404 GET "$LEADER" kv/held
+    ! node_is_ready "$1" || fail "node $1 is ready at feature level $LOW"
+    level_is $LOW "$LEADER" || fail "the cluster has left feature level $LOW"
+}
+
+expect_service() { # UPGRADED_NODE
+    cluster_wait
+    level_wait "$OLD_LEVEL"
+    expect_get "$1" meanwhile "$1"
+    put "$1" after "$1"
+}
+
+# Node 5 is down. Five members keep their quorum, and thus their leader, while another one restarts.
+old_cluster_start 5 $LOW
+all_stop
+for i in 1 2 3 4; do
+    version_start old "$i"
+done
+cluster_wait
+follower_find
+upgraded=$FOLLOWER
+version_change new "$upgraded"
+expect_obstacle "$upgraded" 5
+[[ $REASON == *"raftkv leader transfer n$upgraded"* ]] || fail "the reason names no way out: $REASON"
+expect_get "$upgraded" meanwhile "$upgraded"
+"${CLI[new]}" --addr "$(url "$upgraded")" leader transfer "n$upgraded" || fail "cannot transfer the leadership"
+expect_service "$upgraded"
+version_start old 5
+cluster_wait
+expect_get 5 after "$upgraded"
+level_wait "$OLD_LEVEL"
+
+# One member still has feature-level-max. It is first a follower, and then the leader.
+for role in follower leader; do
+    old_cluster_start 3 $LOW
+    leader_wait
+    upgraded=$((LEADER % 3 + 1)) other=$(((LEADER + 1) % 3 + 1)) limited=$LEADER
+    if [ $role = follower ]; then
+        limited=$other other=$LEADER
+    fi
+    version_change old "$other"
+    cluster_wait
+    if [ "$LEADER" = "$upgraded" ] || { [ $role = follower ] && [ "$LEADER" = "$limited" ]; }; then
+        "${CLI[old]}" --addr "$(url "$other")" leader transfer "n$other" || fail "cannot transfer the leadership"
+        cluster_wait
+    fi
+    version_change new "$upgraded"
+    expect_obstacle "$upgraded" "$limited"
+    # A node that refuses its leader cannot learn which entries are committed.
+    [ $role = leader ] || expect_get "$upgraded" before $LOW stale
+    version_change old "$limited"
+    expect_service "$upgraded"
+done
+expect_no_repair
+finish
