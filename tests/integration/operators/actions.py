@@ -45,7 +45,7 @@ def restart_slowly(cluster, rng, members, slow):
             cluster.boot([member])
             pause(rng.choice([0, 0, 0.2]))
     if slow and len(cluster.wiped()) >= cluster.majority:
-        cluster.endure(FOUNDING_S)
+        pause(FOUNDING_S)
     elif slow:
         pause(0.7)
     cluster.boot(slow)
@@ -123,7 +123,7 @@ def clone(cluster, rng):
     copy.barred_from = 0
     cluster.clients.rush(copy.start())
     if cluster.clients.is_idle:
-        cluster.endure(TAKEOVER_S)
+        pause(TAKEOVER_S)
     cluster.clients.is_idle = False
     return member
 

@@ -5,7 +5,6 @@
 . "$(dirname "$0")/../lib.sh"
 
 small_disk_mount 1m # skips the test without the permission that each machine's disk needs
-OLD_VERSION=0.4.0
 # shellcheck source-path=SCRIPTDIR source=../upgrade/release.sh
 . "$HERE/../upgrade/release.sh"
 

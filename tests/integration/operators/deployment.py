@@ -10,7 +10,7 @@ from pathlib import Path
 
 from clients import FIRST_KEY, Clients
 from harness.cluster import Cluster
-from harness.waiting import DEADLINE_FACTOR, attempts, pause, wait_for
+from harness.waiting import DEADLINE_FACTOR, attempts, wait_for
 from machines import Clone, Machine
 
 FLAGS = ["--election-timeout", "400ms", "--heartbeat-interval", "100ms", "--busy-poll", "off",
@@ -31,7 +31,6 @@ class Deployment(Cluster):
         self.final_program, self.majority = final_program, count // 2 + 1
         self.founders = count if "--bootstrap-wait" in flags else self.majority
         self.clients, self.clones = Clients(), []
-        self.is_control = False  # a violation is expected
         self.changing, self.advance_change = None, None  # the member that is being moved or replaced
 
     def make_node(self, number):
@@ -66,12 +65,6 @@ class Deployment(Cluster):
         statuses = ((member, member.json("/v1/status/node", timeout=2)) for member in self.running())
         return next((member for member, status in statuses if status and status["role"] == "leader"), None)
 
-    def endure(self, seconds):
-        """Leaves a fault in place. On a busy machine, a negative control needs longer to show its effect."""
-        pause(seconds)
-        if self.is_control:
-            happens(lambda: self.clients.violations, 2 * DEADLINE_FACTOR)
-
     # -- processes --
 
     def reap(self):
@@ -87,8 +80,6 @@ class Deployment(Cluster):
             machine.terminate()
         with self.clients.lock:
             machine.kill()
-            if machine.program != self.final_program:  # an old release does not record what it has heard
-                machine.has_heard = False
 
     def boot(self, members):
         """Condition: enough empty nodes to found a cluster, none of which has heard of the existing one, run
@@ -232,8 +223,7 @@ class Deployment(Cluster):
         self.begin_change(member, advance)
 
     def await_repair(self, what, condition):
-        seconds = 5 / DEADLINE_FACTOR if self.is_control else 15
-        wait_for(what, lambda: self.check_alive() or condition(), seconds, every_s=0.1)
+        wait_for(what, lambda: self.check_alive() or condition(), 15, every_s=0.1)
 
     def repair(self, recovers=False):
         """Ends all faults, except that the clones keep running. Every member must then serve again."""

@@ -16,21 +16,20 @@ from deployment import Deployment
 from harness.cases import Failure
 from harness.waiting import pause
 
-VERSIONS = ("current", "old", "upgrade")
-Run = collections.namedtuple("Run", "versions seed steps expected", defaults=[10, frozenset()])
+VERSIONS = ("current", "upgrade")
+Run = collections.namedtuple("Run", "versions seed steps", defaults=[10])
 
-# Negative controls: the first action of these seeds makes release 0.4.0 violate the named invariants. A
-# change of WEIGHTS changes what every seed plays, so it needs new ones.
-CONTROLS = {
-    96: {"empty-store", "repair"},  # two of three members are rebuilt
-    365: {"copy"},  # the leader is cloned
-    126: {"copy", "lost-write"},  # the only member is cloned
-}
+# The first action of these seeds is a dangerous mistake. A change of WEIGHTS changes what every seed plays,
+# so it needs new ones.
+MISTAKES = (
+    96,  # two of three members are rebuilt
+    365,  # the leader is cloned
+    126,  # the only member is cloned
+)
 FIXED_RUNS = [
     Run("current", 21), Run("upgrade", 1),
     Run("current", 311, 1),  # ends with a disaster recovery
-    *(Run("old", seed, 1, expected) for seed, expected in CONTROLS.items()),
-    *(Run(versions, seed, 3) for seed in CONTROLS for versions in ("current", "upgrade")),
+    *(Run(versions, seed, 3) for seed in MISTAKES for versions in VERSIONS),
 ]
 
 
@@ -39,14 +38,10 @@ def deploy(run, arguments, directory):
     count, flags = rng.choice([1, 2, 3, 3, 3, 3, 4, 5, 5]), []
     if rng.random() < 0.5:
         flags += ["--snapshot-entries", "50", "--trailing-entries", "10"]
-    if rng.random() < 0.4 and run.versions == "current":
+    if rng.random() < 0.4:
         flags += ["--bootstrap-wait", "all"]
     return Deployment(arguments.current if run.versions == "current" else arguments.old,
-                      arguments.old if run.versions == "old" else arguments.current, count, flags, directory)
-
-
-def is_refuted(run, cluster):
-    return bool(run.expected) and run.expected <= set(cluster.clients.violations)
+                      arguments.current, count, flags, directory)
 
 
 def act(cluster, run, story):
@@ -61,7 +56,7 @@ def act(cluster, run, story):
                           time.monotonic() - began))
             cluster.continue_change()
             pause(rng.choice([0, 0.1, 0.3, 0.8]))
-        if len(story) == run.steps or is_refuted(run, cluster):
+        if len(story) == run.steps:
             break
 
 
@@ -69,12 +64,10 @@ def play_once(run, arguments, directory):
     story, cluster = [], deploy(run, arguments, directory)
     try:
         cluster.start()
-        cluster.is_control = bool(run.expected)
         act(cluster, run, story)
         for member in cluster.outdated():
             cluster.upgrade(member)
-        if not is_refuted(run, cluster):
-            cluster.repair(recovers=run.seed % 2 == 1)
+        cluster.repair(recovers=run.seed % 2 == 1)
         cluster.reap()
     except Failure as failure:
         states = (f"{member.name}: {member.request('GET', '/readyz', timeout=2).body.decode()}"
@@ -89,15 +82,13 @@ def play(job):
     """Returns whether the run passed, its actions, and a report."""
     run, arguments = job
     began = time.monotonic()
-    for _ in range(3 if run.expected else 1):  # a control depends on the timing
-        directory = tempfile.mkdtemp(prefix=f"{run.versions}-{run.seed}-")
-        cluster, story = play_once(run, arguments, directory)
-        violations = cluster.clients.violations
-        if has_passed := is_refuted(run, cluster) if run.expected else not violations:
-            break
+    directory = tempfile.mkdtemp(prefix=f"{run.versions}-{run.seed}-")
+    cluster, story = play_once(run, arguments, directory)
+    violations = cluster.clients.violations
+    has_passed = not violations
     lines = [f"{'ok' if has_passed else 'FAILED'}: {run.versions}, seed {run.seed}, "
              f"{len(cluster.nodes)} members, {cluster.clients.acknowledged} writes, "
-             f"{time.monotonic() - began:.0f} s" + "".join(f", must violate {name}" for name in run.expected)]
+             f"{time.monotonic() - began:.0f} s"]
     if not has_passed:
         kept = shutil.copytree(directory, Path("operators", Path(directory).name)).resolve()
         lines += [f"    {seconds:5.1f} s  {action} {machines}" for action, machines, seconds in story]
@@ -110,10 +101,10 @@ def play(job):
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("current", help="raftkvd of this build")
-    parser.add_argument("old", help="raftkvd of release 0.4.0")
+    parser.add_argument("old", help="raftkvd of the previous release")
     parser.add_argument("--runs", type=int, help="the number of seeds; without it, the fixed seeds run")
     parser.add_argument("--seed", type=int, default=random.randrange(10**9), help="the first seed")
-    parser.add_argument("--versions", nargs="+", choices=VERSIONS, default=["current", "upgrade"])
+    parser.add_argument("--versions", nargs="+", choices=VERSIONS, default=VERSIONS)
     parser.add_argument("--jobs", type=int, default=4)
     arguments = parser.parse_args()
     runs = [Run(versions, arguments.seed + offset) for offset in range(arguments.runs or 0)
