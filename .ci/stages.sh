@@ -12,7 +12,7 @@ configure_flags=(--enable-werror)
 # Slow integration tests that run without a sanitizer only in `.ci/run full`. Those in the last line run under
 # AddressSanitizer for every change.
 slow_runs=(
-    doctor_admits_old_members level_9_cluster_is_upgraded level_8_cluster_is_upgraded
+    every_level_is_upgraded older_clusters_are_upgraded upgraded_node_names_its_obstacle
     rollouts_outlive_killed_leaders recipes_protect_real_programs programs_are_supervised secured_cluster_changes_versions
     doctor_checks_a_secured_cluster sessions_are_shared tls_comes_without_a_failed_write
     traffic_reveals_bad_changes consul_is_migrated data_of_every_release_opens
@@ -65,12 +65,12 @@ asan_omitted_runs=(
     differing_election_timeout_is_refused directory_of_another_is_refused
     snapshots_all_the_time_under_kills memory_stays_flat
     single_node_keeps_what_it_acknowledged stock_clients_keep_their_recipes
-    members_are_upgraded_one_by_one members_grow_and_shrink_under_load moved_member_is_found
+    members_grow_and_shrink_under_load moved_member_is_found
     newcomer_at_a_wrong_address removed_members_learn_of_it member_changes_are_refused cluster_survives_its_operators
     snapshot_goes_on_after_kills wiped_node_is_refused shortened_log_is_refilled
     quorum_lost_is_recovered command_line_fills_a_terminal command_line_closes_a_cluster
     encrypted_files_are_repaired python_client_follows_rollouts rollouts_outlive_killed_leaders
-    previous_release_is_upgraded level_8_cluster_is_upgraded level_9_cluster_is_upgraded rollouts_survive_the_upgrade
+    previous_release_is_upgraded every_level_is_upgraded rollouts_survive_the_upgrade
 )
 
 # The programs of `make check` that run under AddressSanitizer only in `.ci/run full`.
@@ -362,8 +362,6 @@ stage_asan-rest() {
     asan_build all "${simulators[@]}" || return 1
     RK_WORLDS=1 make_tests check-programs -j"$jobs" ONLY="${simulators[*]}"
     make_tests check-integration JOBS=$sanitized_jobs ONLY="$(integration_except "$left_out")"
-    # Only a real old server makes `app run` take all paths of its older protocol.
-    REAL_RELEASES=1 make_tests check-integration ONLY=wrapper_follows_the_upgrade_from_0_3
 }
 
 stage_tsan-rest() {
@@ -383,22 +381,9 @@ stage_rollouts() {
         as_one_test quietly rollouts.log make -s check-sim-rollouts RUNS=10000
 }
 
-# Upgrades from the real programs of the releases before the previous one.
-stage_releases() {
-    local version level runs
-    gcc_build all || return 1
-    while read -r -u 3 version _ level; do
-        runs=(previous_release_is_upgraded)
-        [ "$level" -ge 10 ] || runs=("level_${level}_cluster_is_upgraded")
-        [ "$level" -lt 9 ] || runs+=({rollouts_survive,wrapper_follows}_the_upgrade)
-        [ "$level" -lt 12 ] || runs+=(secured_cluster_changes_versions)
-        [ "$level" -lt 4 ] || OLD_VERSION=$version REAL_RELEASES=1 make_reporting check-integration ONLY="${runs[*]}"
-    done 3< <(grep -v '^#' "$source/tests/releases.txt" | tail -n +2)
-}
-
-# The previous release's own tests, against today's programs. PROMISES selects tests and topics.
+# The previous release's contract, manual examples and library tests, against today's programs.
 stage_promises() {
-    gcc_build all && make_reporting check-promises ONLY="${PROMISES:-}"
+    gcc_build all && make_reporting check-promises
 }
 
 # ---- Other stages ----

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
-"""run.py BUILD [NAME...] -- runs a release's own tests, unchanged, against today's programs and libraries.
+"""run.py BUILD [NAME...] -- runs the previous release's tests, unchanged, against today's programs.
 
-The release is OLD_VERSION, by default the previous one. A NAME is an integration test, a topic, or
-"libraries". exceptions.txt lists the failures that break no promise. The logs are in BUILD/tests/promises.
+A NAME is one of TESTS, and by default all of them run. exceptions.txt lists the failures that the changelog
+announces. The logs are in BUILD/tests/promises.
 """
 import collections
 import os
@@ -16,10 +16,27 @@ HERE = pathlib.Path(__file__).resolve().parent
 TOP = HERE.parents[1]
 PRODUCTS = ("clients", "deploy", "openapi.yaml")  # under test, like the programs
 LIBRARIES = "libraries"
+TESTS = ["contract_cases_hold", "manual_examples_work", LIBRARIES]
 
 
-def rows(path: pathlib.Path) -> list[list[str]]:
-    return [line.split(maxsplit=2) for line in path.read_text().splitlines() if line and line[0] != "#"]
+def rows(path: pathlib.Path) -> list[str]:
+    return [line for line in path.read_text().splitlines() if line and line[0] != "#"]
+
+
+def exceptions_read(version: str) -> dict[str, list[str]]:
+    """Returns the allowed failures of each test. Exits unless each quotes an entry newer than the release."""
+    changes = " ".join((TOP / "CHANGELOG.md").read_text().split(f"\n## {version} ")[0].split())
+    changes = changes.partition("## ")[2]
+    failures = collections.defaultdict(list)
+    for row in rows(HERE / "exceptions.txt"):
+        fields = [field.strip() for field in row.split(" | ")]
+        if len(fields) != 3 or not all(fields) or fields[0] not in TESTS:
+            sys.exit(f"exceptions.txt: expected TEST | FAILURE | CHANGELOG ENTRY: {row}")
+        name, failure, entry = fields
+        if entry not in changes:
+            sys.exit(f"exceptions.txt: CHANGELOG.md has no such entry since release {version}: {entry}")
+        failures[name].append(failure)
+    return failures
 
 
 def export(commit: str, tree: pathlib.Path) -> bool:
@@ -48,7 +65,7 @@ def run_tests(tree: pathlib.Path, names: list[str]) -> dict[str, str]:
         if not output.endswith(" skipped\n"):
             sys.exit(f"the release's tests did not finish: {output[-2000:]}")
         verdicts = {name: verdict for verdict, name in re.findall(r"(?m)^(PASS|FAIL|SKIP): (\w+)", output)}
-    if not names or LIBRARIES in names:
+    if LIBRARIES in names:
         variables = {"RK_DEADLINE_FACTOR": "4", **os.environ, "PYTHONDONTWRITEBYTECODE": "1",
                      "PYTHONPATH": f"{tree}/tests/support:{tree}/clients/python"}
         with open(f"{LIBRARIES}.log", "w") as log:
@@ -62,19 +79,18 @@ def log_of(name: str) -> str:
     return pathlib.Path(f"{name}.log").read_text(errors="replace")
 
 
-def is_excepted(version: str, name: str) -> bool:
-    """Tells whether the list has every failed case of a test, or else the assertion that stopped it."""
+def is_excepted(name: str, texts: list[str]) -> bool:
+    """Tells whether `texts` covers every failed case of a test, or else the assertion that stopped it."""
     log = log_of(name)
     failures = re.findall(r"(?m)^ *(?:FAIL|not ok)\b.*", log) or re.findall(r"(?m)^FAILED.*", log)[:1]
-    texts = [row[2] for row in rows(HERE / "exceptions.txt") if row[:2] == [version, name]]
     return bool(failures) and all(any(text in failure for text in texts) for failure in failures)
 
 
-def judge(version: str, tree: pathlib.Path, names: list[str]) -> None:
+def judge(exceptions: dict[str, list[str]], tree: pathlib.Path, names: list[str]) -> None:
     verdicts = run_tests(tree, names)
     # A race in a released test cannot be repaired, so a test must fail twice.
     repeated = [name for name, verdict in verdicts.items()
-                if verdict == "FAIL" and not is_excepted(version, name)]
+                if verdict == "FAIL" and not is_excepted(name, exceptions[name])]
     for name in repeated:
         os.rename(f"{name}.log", f"{name}.first.log")
         print(f"REPEATED: {name}", flush=True)
@@ -82,7 +98,7 @@ def judge(version: str, tree: pathlib.Path, names: list[str]) -> None:
         verdicts |= run_tests(tree, repeated)
     counts: collections.Counter[str] = collections.Counter()
     for name, verdict in sorted(verdicts.items()):
-        if verdict == "FAIL" and is_excepted(version, name):
+        if verdict == "FAIL" and is_excepted(name, exceptions[name]):
             counts["SKIP"] += 1
             print(f"SKIP: {name}: fails as tests/promises/exceptions.txt describes")
         else:
@@ -97,19 +113,18 @@ def judge(version: str, tree: pathlib.Path, names: list[str]) -> None:
 
 def main() -> None:
     build, *names = sys.argv[1:]
-    commits = {version: commit for version, commit, _ in rows(TOP / "tests/releases.txt")}
-    # The release's upgrade tests read the same variable.
-    version = os.environ.pop("OLD_VERSION", "") or next(iter(commits))
-    if version not in commits:
-        sys.exit(f"unknown release: {version}")
+    if unknown := set(names) - set(TESTS):
+        sys.exit(f"unknown tests: {' '.join(sorted(unknown))}; choose from {' '.join(TESTS)}")
+    version, commit, _ = rows(TOP / "tests/releases.txt")[0].split()
+    exceptions = exceptions_read(version)
     os.environ["RK_BUILD"] = os.path.abspath(build)
-    logs = pathlib.Path(build, "tests/promises", version)
+    logs = pathlib.Path(build, "tests/promises")
     logs.mkdir(parents=True, exist_ok=True)
     with tempfile.TemporaryDirectory() as tree:
         os.chmod(tree, 0o755)  # some tests run as another user
-        if export(commits[version], pathlib.Path(tree)):
+        if export(commit, pathlib.Path(tree)):
             os.chdir(logs)
-            judge(version, pathlib.Path(tree), names)
+            judge(exceptions, pathlib.Path(tree), names or TESTS)
         else:
             print(f"SKIP: the git history lacks release {version}\n0 passed, 0 failed, 1 skipped")
 
