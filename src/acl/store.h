@@ -31,7 +31,7 @@ enum {
     ACL_DESCRIPTION_SIZE_MAX = 1024,
     ACL_LINKS_MAX = 32, /* policies of one token or role, and roles of one token */
     ACL_TOKENS_MAX = 110000,
-    ACL_BASIC_TOKENS_MAX = 8192, /* token limit below ACL_EXTENDED_LEVEL */
+    ACL_BASIC_TOKENS_MAX = 8192, /* the token limit of SM_COMMAND_ACL_SET */
     ACL_POLICIES_MAX = 4096,
     ACL_ROLES_MAX = 4096,
     ACL_METHODS_MAX = 256,

@@ -215,7 +215,7 @@ static enum api_action route_begin(struct api_call *call, const struct node_view
     return handler_begin(call, node, response);
 }
 
-/* Any page can make a browser send a GET; the old clients that write so send none of these fields. */
+/* Any page can make a browser send a GET; the Consul clients that write so send none of these fields. */
 static bool get_may_write(const struct api_call *call, struct rk_bytes path,
                           struct http_response *response)
 {

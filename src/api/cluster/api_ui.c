@@ -83,7 +83,7 @@ static enum api_action openapi_begin(struct api_call *call, const struct node_vi
     return file_respond(call, &openapi_files[0], response);
 }
 
-/* The health checks of old client suites poll the root, and expect status 200. */
+/* The test suites of some Consul clients poll the root, and expect status 200. */
 static enum api_action root_begin(struct api_call *call, const struct node_view *node,
                                   struct http_response *response)
 {
