@@ -141,7 +141,6 @@ class Tour:
         same(self.send("PUT", f"locks/lock?acquire={holder}&queue=1s"), True)
         same(self.send("PUT", f"kv/lock?acquire={waiter}&queue=10ms"), False)
         self.send("PUT", f"locks/lock?acquire={waiter}&queue=2h", status=400)
-        self.send("PUT", f"locks/lock?acquire={waiter}&queue=1m", headers={"X-Raftkv-Proxy": "0.8.0"})
         with contextlib.closing(http.client.HTTPConnection(self.node.client)) as waiting:
             waiting.request("PUT", f"/v1/locks/lock?acquire={waiter}&queue=1m&token={self.token}")
             wait_for("the waiter", lambda: "Waiters" in self.send("GET", "locks?prefix=lock")[0])

@@ -245,7 +245,7 @@ deployment_guide_leads_to_an_app_that_survives_a_bad_change() {
     done
     eval "$(guide_block bootstrap)"
     eventually raftkv encryption status
-    eventually raftkv acl token create --app probe # waits for the feature level
+    raftkv acl token create --app probe
     eval "$(guide_block define-app)"
 
     install /dev/stdin /usr/local/bin/shop <<'END'
