@@ -22,6 +22,7 @@
 #include "api/warning.h"
 #include "auth/jwks_cache.h"
 #include "base/assert.h"
+#include "base/feature_levels.h"
 #include "base/heap.h"
 #include "base/min.h"
 #include "base/net/http_status.h"
@@ -463,8 +464,13 @@ enum { WRITE_TEXT_SIZE = 256 };
 
 /* The leader puts the details in the result, such as the limit. */
 static const char *write_text(enum rk_status status, const struct sm_result *result,
-                              char text[WRITE_TEXT_SIZE])
+                              const struct node_view *node, char text[WRITE_TEXT_SIZE])
 {
+    /* Clients know the first words, and try another node. */
+    if (status == RK_NO_LEADER && node->has_leader && node->feature_level < RK_FEATURE_LEVEL_MIN) {
+        return "No cluster leader: this node accepts no writes until the cluster's feature level "
+               "has risen. Use another node, and see /readyz of this one";
+    }
     if ((status != RK_BEHIND && status != RK_QUOTA) || result->body.size == 0 ||
         result->body.size >= WRITE_TEXT_SIZE) {
         return error_write_text(status);
@@ -490,7 +496,6 @@ void api_finish_write(struct api_call *call, enum rk_status status, const struct
                       const struct node_view *node, struct http_response *response)
 {
     RK_ASSERT(call->action == API_PROPOSE);
-    (void)node;
     if (proxy_key_finish(call, status, result, response)) {
         seal(call, response);
         return;
@@ -503,7 +508,7 @@ void api_finish_write(struct api_call *call, enum rk_status status, const struct
             status == RK_BEHIND && result->body.size > 0
                 ? error_code_of_text(error_http_status(status), rk_buf_bytes(&result->body))
                 : error_write_code(status);
-        fail(call, status, code, write_text(status, result, text), response);
+        fail(call, status, code, write_text(status, result, node, text), response);
         return;
     }
     if (!common_fault(result, response)) {

@@ -50,7 +50,7 @@ static inline uint8_t command_frame_type(const struct rk_buf *frame)
     return *sm_command_unguarded(rk_frame_body(rk_buf_bytes(frame))).data;
 }
 
-/* Whether the frame has the results of the checks that a member runs.  */
+/* Whether the frame has the results of the checks that a member runs. */
 static inline bool command_frame_is_member_report(const struct rk_buf *frame)
 {
     return *rk_frame_body(rk_buf_bytes(frame)).data == SM_COMMAND_CHECK_REPORT;

@@ -118,7 +118,7 @@ bool context_is_joining(const struct node_context *context);
 /* Whether an entry of the current term is applied, so that the state includes the writes of all earlier leaders. */
 bool context_has_applied_earlier_terms(const struct node_context *context);
 
-/* Whether the applied feature level is below RK_FEATURE_LEVEL_MIN. The node is then not ready, and holds its clients' writes. */
+/* Whether the applied feature level is below RK_FEATURE_LEVEL_MIN. The node is then not ready, and holds its clients' writes except renewals. */
 bool context_is_below_serving_level(const struct node_context *context);
 
 /* Whether `proposed` is of the current term and not applied yet. */

@@ -87,18 +87,19 @@ static bool send_batches(struct forwards *forwards, struct client_list *queue, b
     return true;
 }
 
-/* The other members rely on this one for its share of the health checks, even while it holds the writes of its clients. */
-static void send_check_reports(struct forwards *forwards)
+/* While other writes are held, those must go on without which health checks would freeze, and sessions and instances expire. */
+static void send_vital_writes(struct forwards *forwards)
 {
-    struct client_list reports = {0};
+    struct client_list vital = {0};
 
     for (uint32_t count = forwards->small->count; count > 0; count--) {
         struct client_request *request = client_list_pop(forwards->small);
-        const bool is_report = command_frame_is_member_report(&request->frame);
-        client_list_push(is_report ? &reports : forwards->small, request);
+        const bool is_vital = command_frame_is_member_report(&request->frame) ||
+                              command_frame_is_renewal(&request->frame);
+        client_list_push(is_vital ? &vital : forwards->small, request);
     }
-    (void)send_batches(forwards, &reports, false);
-    put_back(forwards->small, &reports);
+    (void)send_batches(forwards, &vital, false);
+    put_back(forwards->small, &vital);
 }
 
 void forwards_turn(struct forwards *forwards)
@@ -109,7 +110,7 @@ void forwards_turn(struct forwards *forwards)
         return;
     }
     if (context_is_below_serving_level(context)) {
-        send_check_reports(forwards);
+        send_vital_writes(forwards);
     } else if (send_batches(forwards, queue_of(forwards, false), false)) {
         (void)send_batches(forwards, queue_of(forwards, true), true);
     }

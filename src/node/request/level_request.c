@@ -3,9 +3,11 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/feature_levels.h"
 #include "base/heap.h"
 #include "base/log.h"
 #include "node/common/command_frame.h"
+#include "node/peer/peers.h"
 #include "statemachine/result.h"
 
 enum {
@@ -32,12 +34,19 @@ static bool post(struct transport *transport)
                           NODE_FORWARD_TIMEOUT_MS) == RK_OK;
 }
 
+static bool may_have_old_leader(const struct transport *transport)
+{
+    const struct peer *leader = peers_find(transport->peers, transport->context->view.leader);
+
+    return leader != NULL && leader->feature_level == RK_FEATURE_LEVEL_MIN;
+}
+
 void level_request_turn(struct level_request *request)
 {
     const struct node_context *context = request->transport->context;
 
-    /* Until this node has caught up, it cannot tell whether the level has been raised. */
-    if (!context_is_below_serving_level(context) || !context_has_leader(context) ||
+    /* A later leader raises the level by itself. Until this node has caught up, it cannot tell whether that has happened. */
+    if (!context_is_below_serving_level(context) || !may_have_old_leader(request->transport) ||
         !context_has_applied_earlier_terms(context) ||
         context->last_applied < context->view.commit_index || request->is_in_flight ||
         context->now_ms < request->due_ms) {

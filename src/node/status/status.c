@@ -6,7 +6,6 @@
 
 #include "api/findings/rules.h"
 #include "base/clock.h"
-#include "base/feature_levels.h"
 #include "base/heap.h"
 #include "encryption/keyring.h"
 #include "node/log/log.h"
@@ -266,8 +265,8 @@ static const char *not_ready_reason(const struct node_context *context, const ch
     return "";
 }
 
-/* Leaves the reason alone unless a feature level keeps this node from serving. */
-static void copy_level_reason(const struct transport *transport, struct node_view *view)
+/* Leaves the reason alone unless a member that is too old may be why there is no leader. */
+static void copy_refusal(const struct transport *transport, struct node_view *view)
 {
     const struct node_context *context = transport->context;
     char *reason = view->not_ready_reason;
@@ -282,16 +281,6 @@ static void copy_level_reason(const struct transport *transport, struct node_vie
                            peer->name, text);
             return;
         }
-    }
-    if (context_is_below_serving_level(context) && context_has_leader(context) &&
-        context->level_obstacle[0] != '\0') {
-        (void)snprintf(reason, size,
-                       "this version serves from feature level %d, and the leader cannot raise the "
-                       "cluster from level %u: %s. "
-                       "Start or upgrade that member, without feature-level-max. If it cannot "
-                       "return, run `raftkv leader transfer %s`",
-                       RK_FEATURE_LEVEL_MIN, view->feature_level, context->level_obstacle,
-                       view->node_name);
     }
 }
 
@@ -308,7 +297,7 @@ static void copy_reason(const struct transport *transport, struct node_view *vie
     (void)snprintf(view->not_ready_reason, sizeof(view->not_ready_reason), "%s",
                    not_ready_reason(transport->context, transport->identity->refused_reason));
     if (view->not_ready_reason[0] == '\0' || transport->context->standing == STANDING_FORMING) {
-        copy_level_reason(transport, view);
+        copy_refusal(transport, view);
     }
 }
 
@@ -335,6 +324,8 @@ static void copy_view(const struct node_status *status, struct node_view *view)
         .vitals = status->sampler.vitals,
     };
     memcpy(view->node_name, context->options->node_id, sizeof(view->node_name));
+    (void)snprintf(view->level_obstacle, sizeof(view->level_obstacle), "%s",
+                   context->level_obstacle);
     if (cluster_id_is_set(context->membership.cluster)) {
         cluster_id_format(context->membership.cluster, view->cluster_id);
     }

@@ -105,20 +105,40 @@ static void check_ready(const struct node_status *status, struct node_view *view
         (void)snprintf(reason, size, "no entry of this leader's term is committed yet");
     } else if (view->data_age_ms > age_max_ms || !atomic_load(&numbers->has_caught_up)) {
         explain_old_data(status, view, now_ms);
-    } else if (view->feature_level < RK_FEATURE_LEVEL_MIN) {
-        (void)snprintf(reason, size,
-                       "waiting for the leader to raise the feature level from %u to %d",
-                       view->feature_level, RK_FEATURE_LEVEL_MIN);
     } else if (!atomic_load(&numbers->is_listed)) {
         (void)snprintf(reason, size, "the catalog does not have this node yet");
     }
-    view->is_ready = reason[0] == '\0';
+    view->is_ready = view->is_current = reason[0] == '\0';
+}
+
+/* The node stays current, so that it goes on running its share of the health checks. */
+static void check_level(struct node_view *view)
+{
+    char *reason = view->not_ready_reason;
+    const size_t size = sizeof(view->not_ready_reason);
+
+    if (!view->is_ready || view->feature_level >= RK_FEATURE_LEVEL_MIN) {
+        return;
+    }
+    view->is_ready = false;
+    if (view->level_obstacle[0] == '\0') {
+        (void)snprintf(reason, size,
+                       "waiting for the leader to raise the feature level from %u to %d",
+                       view->feature_level, RK_FEATURE_LEVEL_MIN);
+        return;
+    }
+    (void)snprintf(
+        reason, size,
+        "this version serves from feature level %d, and the leader cannot raise the cluster from "
+        "level %u: %s. "
+        "If that member is running, restart it with 0.9.0 or later and without feature-level-max. "
+        "If it is down and cannot return soon, run `raftkv leader transfer %s`",
+        RK_FEATURE_LEVEL_MIN, view->feature_level, view->level_obstacle, view->node_name);
 }
 
 /* A balancer may probe without TLS, and must not choose a node that every client refuses. */
 static void check_certificate(struct node_view *view)
 {
-    view->is_current = view->is_ready;
     if (!view->is_ready || view->tls.client != RK_CLIENT_TLS_REQUIRE) {
         return;
     }
@@ -158,6 +178,7 @@ void view_copy(struct node_status *status, struct node_view *view)
     copy_shared(status, view);
     copy_numbers(status, view, now_ms);
     check_ready(status, view, now_ms);
+    check_level(view);
     check_alive(status, view, now_ms);
     view->tls_state = status->transport->context->options->tls;
     view->tls = tls_modes(view->tls_state);

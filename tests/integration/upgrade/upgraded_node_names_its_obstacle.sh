@@ -7,6 +7,7 @@
 . "$HERE/versions.sh"
 
 LOW=$((OLD_LEVEL - 1))
+CHECKS=40 # so many that every member has some
 
 expect_obstacle() { # UPGRADED_NODE OBSTACLE_NODE
     wait_for 20 "node $1 to name node $2" readyz_says "$1" "\"n$2\""
@@ -18,11 +19,41 @@ expect_obstacle() { # UPGRADED_NODE OBSTACLE_NODE
 
     http PUT "$(url "$1")/v1/kv/held" -d 1
     expect_status 500
+    [ "$(node_field "$1" .leader)" = "" ] || expect_body 'No cluster leader: this node accepts no writes'
     [ "$(header X-Raftkv-Outcome)" = not-done ] || fail "the outcome is '$(header X-Raftkv-Outcome)'"
     put "$LEADER" meanwhile "$1"
     as '' 404 GET "$LEADER" kv/held
     ! node_is_ready "$1" || fail "node $1 is ready at feature level $LOW"
     level_is $LOW "$LEADER" || fail "the cluster has left feature level $LOW"
+}
+
+checks_are() { # STATUS
+    as '' 200 GET "$LEADER" health/checks/web
+    jq -e "length == $CHECKS and all(.Status == \"$1\")" <<<"$BODY" >/dev/null
+}
+
+# An unready node must go on with its share of the health checks, and must not let its clients' sessions and instances expire.
+expect_upkeep() { # UPGRADED_NODE
+    local i session target
+    python3 "$HERE/../services/checked.py" >"$WORK/ports" &
+    CHILDREN+=("$!")
+    wait_for 10 "the target's ports" test -s "$WORK/ports"
+    target=http://127.0.0.1:$(cut -d ' ' -f 1 "$WORK/ports")
+    for ((i = 0; i < CHECKS; i++)); do
+        as '' 200 PUT "$LEADER" agent/service/register \
+            -d "{\"Name\": \"web\", \"ID\": \"web$i\", \"Check\": {\"HTTP\": \"$target/web\", \"Interval\": \"1s\"}}"
+    done
+    wait_for 30 "all checks to pass" checks_are passing
+    http PUT "$target/web/500"
+    wait_for 30 "all checks to fail" checks_are critical
+
+    as '' 200 PUT "$LEADER" session/create -d '{"TTL": "1h", "Checks": []}'
+    session=$(jq -r .ID <<<"$BODY")
+    as '' 200 PUT "$1" "session/renew/$session"
+    as '' 200 PUT "$LEADER" agent/service/register -d '{"Name": "job", "Check": {"TTL": "1h"}}'
+    as '' 200 GET "$1" health/checks/job
+    as '' 200 PUT "$1" agent/check/pass/service:job
+    ! node_is_ready "$1" || fail "node $1 is ready at feature level $LOW"
 }
 
 expect_service() { # UPGRADED_NODE
@@ -45,6 +76,7 @@ version_change new "$upgraded"
 expect_obstacle "$upgraded" 5
 [[ $REASON == *"raftkv leader transfer n$upgraded"* ]] || fail "the reason names no way out: $REASON"
 expect_get "$upgraded" meanwhile "$upgraded"
+expect_upkeep "$upgraded"
 "${CLI[new]}" --addr "$(url "$upgraded")" leader transfer "n$upgraded" || fail "cannot transfer the leadership"
 expect_service "$upgraded"
 version_start old 5

@@ -30,6 +30,7 @@ static void node_lead(struct node_view *node)
     snprintf(node->leader_name, sizeof(node->leader_name), "%s", "node1");
     snprintf(node->leader_peer_address, sizeof(node->leader_peer_address), "%s", "127.0.0.1:8300");
     node->is_ready = true;
+    node->feature_level = RK_FEATURE_LEVEL_MAX;
     node->is_alive = true;
     node->members_count = 1;
     member->id = 7;

@@ -1,8 +1,6 @@
 /* A follower whose leader runs 0.9.0, in a cluster below the level at which this version serves. */
-#include <string.h>
 
 #include "base/feature_levels.h"
-#include "node/status/status.h"
 #include "registry/report.h"
 #include "support/run.h"
 #include "unit/node/request/write_fixture.h"
@@ -11,8 +9,9 @@ static void setup(void)
 {
     write_fixture_open();
     lead();
-    depose();
     fixture_set_level(RK_FEATURE_LEVEL_MIN - 1);
+    fixture.others_level = RK_FEATURE_LEVEL_MIN;
+    depose();
     context->applied_term = context->view.hard_state.term;
 }
 
@@ -53,14 +52,7 @@ START_TEST(request_is_repeated_after_a_pause_until_the_level_has_risen)
 }
 END_TEST
 
-static const char *not_ready_reason(void)
-{
-    context->is_status_stale = true;
-    status_turn(&fixture.node->status);
-    return fixture.node->status.view.not_ready_reason;
-}
-
-START_TEST(refusal_tells_the_operator_what_to_do)
+START_TEST(refusal_is_kept_for_the_operator)
 {
     static struct wire_forward_answer response = {.count = 1};
     struct sm_result result;
@@ -77,12 +69,26 @@ START_TEST(refusal_tells_the_operator_what_to_do)
     rk_buf_init(&body, 4096);
     wire_encode_forward_answer(&response, &body);
     fixture_answer(request_turn(), &body);
-    ck_assert_ptr_nonnull(strstr(not_ready_reason(), "member \"n3\" has not confirmed"));
-    ck_assert_ptr_nonnull(strstr(not_ready_reason(), "raftkv leader transfer n1"));
-    fixture_set_level(RK_FEATURE_LEVEL_MIN);
-    ck_assert_str_eq(not_ready_reason(), "");
+    ck_assert_str_eq(context->level_obstacle, "member \"n3\" has not confirmed");
     rk_buf_done(&encoded);
     sm_result_done(&result);
+}
+END_TEST
+
+START_TEST(leader_of_this_version_is_not_asked)
+{
+    fixture_peer("n2")->feature_level = RK_FEATURE_LEVEL_MAX;
+    ck_assert_ptr_null(request_turn());
+}
+END_TEST
+
+START_TEST(renewal_overtakes_held_writes)
+{
+    (void)put(1, SMALL);
+    (void)submit(command_frame(&(struct sm_command){.type = SM_COMMAND_SESSION_RENEW}));
+    turn();
+    ck_assert_uint_eq(forwarded_type(fixture_post_to("/raft/forward", "n2")),
+                      SM_COMMAND_SESSION_RENEW);
 }
 END_TEST
 
@@ -123,7 +129,9 @@ TEST_SUITE(level_request)
 {
     tcase_add_checked_fixture(tcase, setup, write_fixture_close);
     tcase_add_test(tcase, request_is_repeated_after_a_pause_until_the_level_has_risen);
-    tcase_add_test(tcase, refusal_tells_the_operator_what_to_do);
+    tcase_add_test(tcase, refusal_is_kept_for_the_operator);
     tcase_add_loop_test(tcase, write_is_held_until_the_level_has_risen, 0, 2);
+    tcase_add_test(tcase, leader_of_this_version_is_not_asked);
+    tcase_add_test(tcase, renewal_overtakes_held_writes);
     tcase_add_test(tcase, check_results_overtake_held_writes);
 }
