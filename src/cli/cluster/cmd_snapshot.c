@@ -94,6 +94,7 @@ static void report_json(struct rk_buf *buf, const char *path, const struct backu
         rk_json_object_end(&json);
         return;
     }
+    rk_json_member_u64(&json, "feature_level", summary->feature_level);
     rk_json_name(&json, "state_digest");
     rk_json_hex64(&json, summary->state_digest);
     rk_json_member_u64(&json, "records", summary->records_count);
@@ -150,6 +151,7 @@ static void report_text(struct rk_buf *buf, const struct backup_summary *summary
         line_text(buf, "contents        ", "not shown without --encryption-key-file");
         return;
     }
+    line(buf, "feature level   ", summary->feature_level);
     line_digest(buf, "state digest    ", summary->state_digest);
     line(buf, "keys            ", summary->keys_count);
     line(buf, "locks           ", summary->locks_count);

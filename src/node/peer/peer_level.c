@@ -5,6 +5,7 @@
 #include "base/feature_levels.h"
 #include "base/log.h"
 #include "base/min.h"
+#include "base/net/peer_refusal.h"
 #include "statemachine/sm.h"
 
 static uint32_t needed_level(const struct node_context *context)
@@ -49,7 +50,8 @@ void peer_level_explain(const struct node_context *context, const struct peer *p
                         size_t size)
 {
     (void)snprintf(text, size,
-                   "it is too old: feature level %u is needed, and it supports %u. Upgrade it, or "
+                   PEER_PHRASE_TOO_OLD
+                   ": feature level %u is needed, and it supports %u. Upgrade it, or "
                    "remove its feature-level-max",
                    needed_level(context), peer->feature_level);
 }
