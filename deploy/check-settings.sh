@@ -82,7 +82,7 @@ refuse() { # UNIT PROGRAM
     echo "raftkv: the new $2 would not start with the settings of $1:"
     grep -s . "$output" || echo "'journalctl -u $copy' shows the cause"
     echo "raftkv: nothing was installed. Correct the setting, and repeat the installation. 'systemctl cat $1' shows" \
-        "the unit's flags, variables and files. To install without this check, set RAFTKV_SKIP_CHECK=1."
+        "the unit's flags, variables and files. To skip this check, run the command with 'sudo RAFTKV_SKIP_CHECK=1'."
     exit 1
 } >&2
 

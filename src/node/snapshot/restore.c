@@ -166,7 +166,8 @@ void restore_checked(struct node_restore *restore, const struct snap_job *job)
         rk_max_u64(sm_feature_level(restore->env->context->sm), RK_FEATURE_LEVEL_MIN)) {
         source->why = "the backup has a higher feature level than the cluster, whose level rises "
                       "when all members "
-                      "are upgraded and reachable, and none has feature-level-max";
+                      "are upgraded and reachable, and none has feature-level-max. Remove a member "
+                      "that cannot return";
         finish(restore, RK_BEHIND);
         return;
     }
