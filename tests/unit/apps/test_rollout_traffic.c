@@ -93,6 +93,15 @@ START_TEST(short_outage_delays_a_step_by_ten_intervals)
 }
 END_TEST
 
+START_TEST(only_a_better_candidate_passes_while_the_stable_instances_fail)
+{
+    loads[1] = failing;
+    change_start("1,pause", COUNT, _i == 0 ? good : failing);
+    expect_after(STEP, _i == 0 ? "paused/pause 2 2111" : "running 1 2111",
+                 _i == 0 ? SM_TRAFFIC_COMPARING : SM_TRAFFIC_OUTAGE);
+}
+END_TEST
+
 START_TEST(outage_that_fails_only_the_stable_checks_passes_nothing)
 {
     loads[1] = _i == 0 ? good : idle; /* with or without a baseline */
@@ -397,6 +406,8 @@ TEST_SUITE(rollout_traffic)
     tcase_add_loop_test(tcase, canary_is_not_blamed_for_its_host, 0, 2);
     tcase_add_loop_test(tcase, sick_stable_instance_does_not_hide_a_fault, 0, 2);
     tcase_add_loop_test(tcase, outage_blames_nothing, 0, 2);
+    tcase_add_loop_test(tcase, only_a_better_candidate_passes_while_the_stable_instances_fail, 0,
+                        2);
     tcase_add_test(tcase, short_outage_delays_a_step_by_ten_intervals);
     tcase_add_loop_test(tcase, outage_that_fails_only_the_stable_checks_passes_nothing, 0, 2);
     tcase_add_test(tcase, first_step_waits_for_min_requests);

@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "base/heap.h"
 #include "statemachine/command.h"
+#include "statemachine/levels.h"
 #include "support/run.h"
 #include "support/sm_commands.h"
 #include "unit/api/api_harness.h"
@@ -44,6 +45,7 @@ START_TEST(time_is_refused_while_the_history_is_dated_in_the_future)
     char time[TIMESTAMP_SIZE];
     char target[96];
 
+    harness_set_level(SM_TIMELINE_LEVEL - 1); /* the next write would correct the clock */
     ck_assert(sm_do(harness.sm, ++harness.index, &trim).accepted);
     (void)snprintf(target, sizeof(target), "/v1/kv/k?raw&at=%" PRIu64, written("/v1/kv/k", "good"));
     expect("GET", target, "", 200, "good");
