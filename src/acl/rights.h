@@ -31,7 +31,7 @@ struct acl_rights {
     bool is_strict;
     bool has_too_many; /* too many rule sets: denies all, since an omitted set might deny */
     /* The token has global-management, which implies `app_prefix "" { policy = "write" }`. The stored policy lacks that
-     * rule, because members below feature level 9 must be able to read it. */
+     * rule, because it may date from before feature level 9. */
     bool is_management;
     bool has_machine_policy;            /* some origin is not ACL_OF_OPERATOR */
     uint8_t origins[ACL_RULE_SETS_MAX]; /* the enum acl_origin of each of `rules` */

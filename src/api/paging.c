@@ -72,7 +72,7 @@ static void cursor_render(struct rk_bytes position, struct rk_buf *cursor)
     }
 }
 
-/* Responses are shared between callers, so the link has only what api_append_identity() covers, and never a token.  */
+/* Responses are shared between callers, so the link has only what api_append_identity() covers, and never a token. */
 static void link_render(const struct api_call *call, raft_index at, struct rk_bytes position,
                         struct rk_buf *link)
 {

@@ -23,7 +23,7 @@ uint64_t roster_check_hash(struct rk_bytes node, struct rk_bytes id)
     return roster_hash(roster_hash(0, node), id);
 }
 
-/* The leader records a doubt under the name of a member that has stopped responding (node/leader/health.h).  */
+/* The leader records a doubt under the name of a member that has stopped responding (node/leader/health.h). */
 static bool has_withdrawn(const struct sm_root *root, struct rk_bytes member, struct rk_bytes self)
 {
     return rk_bytes_compare(member, self) != 0 &&

@@ -310,8 +310,7 @@ static inline bool sm_restore_keeps_tokens(enum sm_command_type type)
            type == SM_COMMAND_RESTORE_BEGIN_N_KEEP;
 }
 
-/* RESTORE_BEGIN_6 and RESTORE_BEGIN_7 are for backups of clusters at those feature levels, whose rows older members
- * may be unable to read. From level 9 on, RESTORE_BEGIN_N carries the backup's level as a field. */
+/* Only RESTORE_BEGIN_N and RESTORE_BEGIN_N_KEEP are still written. The others occur in stored logs. */
 static inline bool sm_command_begins_restore(enum sm_command_type type)
 {
     return type == SM_COMMAND_RESTORE_BEGIN || type == SM_COMMAND_RESTORE_BEGIN_REGISTRY ||
@@ -401,7 +400,7 @@ void sm_author_encode(const struct sm_author *author, struct rk_buf *buf);
 /* Decodes the start of `bytes`, into which *ret points. Errors: RK_CORRUPT. */
 RK_MUST_USE enum rk_status sm_author_decode(struct rk_bytes bytes, struct sm_author *ret);
 
-/* The outermost wrapper: ANNOTATED(GUARDED(ONCE(command))). It also works while history is disabled.  */
+/* The outermost wrapper: ANNOTATED(GUARDED(ONCE(command))). It also works while history is disabled. */
 struct sm_command_annotated {
     struct sm_author author;
     uint64_t wall_ms;           /* Unix time at the node that received the request */

@@ -55,8 +55,7 @@ struct membership {
     struct member members[RAFT_MEMBERS_MAX]; /* ascending by id */
 };
 
-/* Appends the encoding, without a frame. Uses the oldest format that suffices, so that older nodes can
- * read it. */
+/* Appends the encoding, without a frame. Uses the oldest format that suffices. */
 void membership_encode(const struct membership *membership, struct rk_buf *buf);
 /* Errors: RK_CORRUPT; *ret is then untouched. Checks order, uniqueness of id, name and peer
  * address (but see `replaces`), and that there is a voter in each half. */

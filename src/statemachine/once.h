@@ -16,7 +16,6 @@ enum { SM_ONCE_FIXED_SIZE = 32 }; /* of the command, without the key and the cli
 
 /* How full the table is, by keys or by bytes, whichever is more. Thread: the one that owns `sm`. */
 struct sm;
-uint32_t sm_once_used_percent(const struct sm *sm);
 
 struct sm_once_usage {
     uint32_t used_percent;

@@ -131,7 +131,7 @@ void sm_catalog_end_tied(struct sm *sm, const struct sm_place *place, struct rk_
         const uint64_t locks_before = omap_total(sm->locks.root).count;
         sm_session_end(sm, place, &id);
         /* sm_lock_count() includes locks that a recursive delete removed, unless the replica has loaded a snapshot since.
- * Replicas could therefore end different sessions. Older log entries must still be replayed with that count. */
+         * Replicas could therefore end different sessions. Older log entries must still be replayed with that count. */
         locks += sm_rules_at(sm->feature_level).counts_locks_exactly
                      ? locks_before - omap_total(sm->locks.root).count
                      : estimate;

@@ -1,6 +1,5 @@
 #include "storage/log_rows.h"
 
-#include "base/array.h"
 #include "base/assert.h"
 #include "base/frame.h"
 #include "base/limits.h"

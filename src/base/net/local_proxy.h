@@ -50,7 +50,7 @@
 #define PROXY_SELF_AGENT      "/self" /* an agent rule with this name allows only /v1/agent/self */
 #define PROXY_HOLDERS_SESSION "/holders" /* names a session rule: see api/machine_rights.h */
 
-/* A proxy's Idempotency-Key is one of these prefixes, followed by "ID DEADLINE".  */
+/* A proxy's Idempotency-Key is one of these prefixes, followed by "ID DEADLINE". */
 #define PROXY_KEY_FIRST "proxy first "
 #define PROXY_KEY_AGAIN "proxy again " /* another copy may be under way */
 /* Begins the fingerprint of the command. The other half is the deadline. */

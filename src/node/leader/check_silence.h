@@ -7,7 +7,7 @@
  *   - While some check has no such entry, the leader logs how long it has been accepting updates
  *     (SM_COMMAND_TTL_CLOCK). Time without a leader is therefore never counted.
  *
- * So a check was silent for all the logged time of the terms that began after its last entry. 
+ * So a check was silent for all the logged time of the terms that began after its last entry.
  *
  * The time to an instance's removal is continued in the same way. While a check has been failing since an earlier
  * term, the leader logs SM_COMMAND_REMOVAL_CLOCK instead, which adds the time during which removals were not halted.

@@ -43,8 +43,8 @@ bool sm_authorize_found(const struct sm_authorizer *auth, enum acl_resource reso
 bool sm_authorize_unknown(const struct sm_authorizer *auth, enum acl_resource resource,
                           struct rk_bytes id);
 
-/* Removes the keys that the token may not read from a transaction's result. Also sets result->is_filtered, which only
- * members of older versions use. */
+/* Removes the keys that the token may not read from a transaction's result. Also sets result->is_filtered, which is part
+ * of the stored result of an idempotent write. */
 void sm_authorize_result(const struct acl_rights *rights, struct sm_result *result);
 /* Like sm_kv_cursor_next(), but skips the keys that the token may not read. */
 bool sm_authorize_next_key(const struct acl_rights *rights, struct sm_kv_cursor *cursor,

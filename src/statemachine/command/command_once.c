@@ -106,11 +106,6 @@ static uint32_t used_percent(const struct omap_node *tokens, uint64_t bytes)
     return (uint32_t)(weight_of(omap_total(tokens).count, bytes) * 100 / SM_TOKENS_BYTES_MAX);
 }
 
-uint32_t sm_once_used_percent(const struct sm *sm)
-{
-    return used_percent(sm->tokens.root, sm->tokens_bytes);
-}
-
 struct sm_once_usage sm_once_usage(const struct sm_root *root)
 {
     const uint64_t weight_max = omap_total(root->token_clients).index_max;
