@@ -11,7 +11,7 @@ INITIAL=n1=${PEER[1]}
 JOIN[2]=${PEER[1]}
 version_start new 1
 cluster_wait
-level_wait $NEW_LEVEL
+level_wait "$NEW_LEVEL"
 put 1 key value
 fetch 1 /v1/snapshot -f -o "$WORK/backup" || fail "no backup"
 

@@ -43,7 +43,7 @@ for level in 2 $((OLD_LEVEL - 1)); do
     version_change new 3
     cluster_wait
     expect_get 3 after $level stale
-    level_wait $NEW_LEVEL
+    level_wait "$NEW_LEVEL"
 
     # The key history would begin to keep overwritten secrets, so it stays off in a cluster that began without it.
     if [ $level = 2 ]; then
@@ -62,7 +62,7 @@ for level in 2 $((OLD_LEVEL - 1)); do
         wait_for 20 "node $i to run" answers_health "$i"
         writers_advance "from-$level" 20
     done
-    level_wait $NEW_LEVEL
+    level_wait "$NEW_LEVEL"
     writers_stop "from-$level"
     load_verify_all "from-$level"
     note "rolling upgrade from a release of feature level $level: $LOAD"

@@ -23,7 +23,7 @@ has_level "$OLD_LEVEL" || fail "feature-level-max has not held the level: $BODY"
 node_stop $LIMITED_NODE
 version_start new $LIMITED_NODE
 cluster_wait
-wait_for 20 "feature level $NEW_LEVEL" has_level $NEW_LEVEL
+wait_for 20 "feature level $NEW_LEVEL" has_level "$NEW_LEVEL"
 expect_refusal
 put_range 1 load-filler 1 500 # a snapshot replaces the entry that raised the level
 expect_refusal

@@ -45,7 +45,7 @@ for level in ${LEVELS:-12}; do
     replace new $first
     level_is "$OLD_LEVEL" || fail "the level has risen although node $last is not upgraded"
     replace new "$last"
-    level_wait $NEW_LEVEL
+    level_wait "$NEW_LEVEL"
 
     writers_stop "$load"
     load_verify_all "$load"
