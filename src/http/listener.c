@@ -74,7 +74,7 @@ static enum rk_status fail(char *error, const char *address, const char *reason)
     return RK_IO;
 }
 
-static int socket_listen(const struct addrinfo *info)
+static int socket_open(const struct addrinfo *info, bool listens)
 {
     const int yes = 1;
     const int fd =
@@ -84,7 +84,7 @@ static int socket_listen(const struct addrinfo *info)
         return -1;
     }
     if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes) != 0 ||
-        bind(fd, info->ai_addr, info->ai_addrlen) != 0 || listen(fd, SOMAXCONN) != 0) {
+        bind(fd, info->ai_addr, info->ai_addrlen) != 0 || (listens && listen(fd, SOMAXCONN) != 0)) {
         const int saved = errno;
         (void)close(fd);
         errno = saved;
@@ -147,7 +147,7 @@ static void twin_open(struct http_listener *listener, int first_family)
     if (getaddrinfo(host, port, &hints, &found) != 0) {
         return;
     }
-    const int twin = socket_listen(found);
+    const int twin = socket_open(found, true);
     if (twin < 0 && errno == EADDRINUSE) {
         rk_log(RK_LOG_WARN, "http", "loopback_address_in_use", RK_TEXT("host", host),
                RK_TEXT("port", port), RK_END);
@@ -164,7 +164,8 @@ static void twin_open(struct http_listener *listener, int first_family)
     listener->epoll = epoll;
 }
 
-enum rk_status http_listener_open(const char *address, struct http_listener **ret, char *error)
+/* With `ret` NULL, it only binds the address for a moment. */
+static enum rk_status address_open(const char *address, struct http_listener **ret, char *error)
 {
     const struct addrinfo hints = {.ai_flags = AI_PASSIVE | AI_NUMERICSERV,
                                    .ai_socktype = SOCK_STREAM};
@@ -180,18 +181,33 @@ enum rk_status http_listener_open(const char *address, struct http_listener **re
     if (resolved != 0) {
         return fail(error, address, gai_strerror(resolved));
     }
-    const int socket = socket_listen(found); /* the first: what a name means is the operator's */
+    const int socket =
+        socket_open(found, ret != NULL); /* the first: what a name means is the operator's */
     const int reason = errno;
     const int family = found->ai_family;
     freeaddrinfo(found);
     if (socket < 0) {
         return fail(error, address, strerror(reason));
     }
+    if (ret == NULL) {
+        (void)close(socket);
+        return RK_OK;
+    }
     *ret = listener_new(socket);
     if (strcasecmp(split.host, "localhost") == 0) {
         twin_open(*ret, family);
     }
     return RK_OK;
+}
+
+enum rk_status http_listener_open(const char *address, struct http_listener **ret, char *error)
+{
+    return address_open(address, ret, error);
+}
+
+enum rk_status http_listener_try(const char *address, char *error)
+{
+    return address_open(address, NULL, error);
 }
 
 void http_listener_close(struct http_listener *listener)

@@ -25,6 +25,9 @@ RK_MUST_USE enum rk_status http_listener_open(const char *address, struct http_l
                                               char *error);
 void http_listener_close(struct http_listener *listener); /* NULL is allowed */
 
+/* Fails as http_listener_open() would, but never listens: a client that connected in that moment would be reset. */
+RK_MUST_USE enum rk_status http_listener_try(const char *address, char *error);
+
 int http_listener_fd(const struct http_listener *listener);        /* poll it for connections */
 uint16_t http_listener_port(const struct http_listener *listener); /* the port actually bound */
 /* Before any accept: that of the first address. */

@@ -218,12 +218,10 @@ static enum rk_status probe_listeners(struct lifecycle *life)
 
     for (size_t i = 0; i < sizeof(addresses) / sizeof(addresses[0]) && addresses[i][0] != '\0';
          i++) {
-        struct http_listener *listener = NULL;
-        const enum rk_status status = http_listener_open(addresses[i], &listener, life->message);
+        const enum rk_status status = http_listener_try(addresses[i], life->message);
         if (status != RK_OK) {
             return status;
         }
-        http_listener_close(listener);
     }
     return RK_OK;
 }

@@ -16,13 +16,16 @@ strict_writers_start() { # PREFIX
 }
 
 replace() { # VERSION NODE
+    local excuse=$WORK/$load.acks.${CLIENT[$2]} # see strict_load.py
     node_stop "$2"
     writers_advance "$load" 20
+    [ "$1" = new ] || touch "$excuse"
     version_start "$1" "$2"
     wait_for 20 "node $2 to be ready" node_is_ready "$2"
     [ "$1" = old ] || [ "$(node_field "$2" .feature_level)" -ge "$OLD_LEVEL" ] ||
         fail "node $2 is ready below feature level $OLD_LEVEL"
     writers_advance "$load" 20
+    rm -f "$excuse"
 }
 
 for level in ${LEVELS:-12}; do

@@ -2,9 +2,13 @@
 
 Like the clients that the manual describes, it tries another node only if a connection is refused. Any other
 error makes the exit status 1. ACKS gets a line for each write, in the format of kvload.
+
+While it starts, 0.9.0 listens for a moment and resets the connections that arrive. A reset is therefore
+excused while the file ACKS.ADDRESS exists.
 """
 import concurrent.futures
 import itertools
+import os
 import signal
 import sys
 import threading
@@ -29,6 +33,8 @@ def send(first, method, path, body=None):
         except ConnectionRefusedError:
             pass
         except (OSError, HTTPException) as error:
+            if isinstance(error, ConnectionError) and os.path.exists(f"{ACKS}.{address}"):
+                continue
             raise Failure(f"{method} at {address}, from {began} to {datetime.now(timezone.utc)}: {error!r}")
     raise Failure("every node refuses connections")
 

@@ -264,6 +264,33 @@ START_TEST(handshake_under_way_when_others_are_refused_gives_a_connection_that_h
 }
 END_TEST
 
+static uint32_t listens_count;
+
+/* NOLINTNEXTLINE(bugprone-reserved-identifier): the linker prescribes the names */
+__typeof__(listen) __real_listen, __wrap_listen;
+
+int __wrap_listen(int fd, int backlog)
+{
+    listens_count++;
+    return __real_listen(fd, backlog);
+}
+
+START_TEST(trying_a_port_finds_its_owner_and_never_listens)
+{
+    char reason[HTTP_LISTENER_ERROR_SIZE];
+    struct http_listener *owner = NULL;
+    char tried[32];
+
+    ck_assert_int_eq(http_listener_open("127.0.0.1:0", &owner, reason), RK_OK);
+    (void)snprintf(tried, sizeof(tried), "127.0.0.1:%u", http_listener_port(owner));
+    listens_count = 0;
+    ck_assert_int_eq(http_listener_try(tried, reason), RK_IO);
+    http_listener_close(owner);
+    ck_assert_int_eq(http_listener_try("127.0.0.1:0", reason), RK_OK);
+    ck_assert_uint_eq(listens_count, 0);
+}
+END_TEST
+
 TEST_SUITE(http_listener)
 {
     tcase_add_checked_fixture(tcase, setup, teardown);
@@ -283,4 +310,5 @@ TEST_SUITE(http_listener)
     tcase_add_test(tcase, each_is_turned_away_when_descriptors_run_out);
     tcase_add_test(tcase,
                    handshake_under_way_when_others_are_refused_gives_a_connection_that_hears);
+    tcase_add_test(tcase, trying_a_port_finds_its_owner_and_never_listens);
 }
