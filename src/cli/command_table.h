@@ -165,9 +165,11 @@
                 ARGS_MERGE, ARGS_KEEP_ORDER, ARGS_NO_KEEP_ORDER, ARGS_AFTER, ARGS_STEPS,           \
                 ARGS_BAKE, ARGS_READY_TIMEOUT, ARGS_MAX_FAILURES, ARGS_MAX_UNAVAILABLE,            \
                 ARGS_MIN_REQUESTS, ARGS_ERROR_MARGIN, ARGS_LATENCY_MARGIN, ARGS_WARM_UP,           \
-                ARGS_TRAFFIC_INTERVAL, ARGS_DECLINE_MARGIN, ARGS_MESSAGE, ARGS_SHOW_SECRETS),      \
+                ARGS_TRAFFIC_INTERVAL, ARGS_DECLINE_MARGIN, ARGS_OVERWRITE, ARGS_MESSAGE,          \
+                ARGS_SHOW_SECRETS),                                                                \
       cmd_app_set,                                                                                 \
-      "NAME [--layer KEY]... [--optional-layer KEY]... [--service NAME] [--schema FILE] [--steps " \
+      "NAME [--layer KEY]... [--optional-layer KEY]... [--overwrite] [--service NAME] [--schema "  \
+      "FILE] [--steps "                                                                            \
       "STEP,...] [--bake TIME] [--after APP] [-m TEXT]",                                           \
       "Create an app, or change the given parts of its definition.")                               \
     X("app", "show", 1, 1, NO_FLAGS, cmd_app_show, "NAME", "Print the definition of an app.")      \
@@ -216,14 +218,14 @@
     X("encryption", "status", 0, 0, NO_FLAGS, cmd_encryption_status, "",                           \
       "Show the key of each member, and whether plaintext or an older key remains in its files.")  \
     X("env", NULL, 2, ARGS_WORDS_MAX,                                                              \
-      ARGS_LIST(ARGS_DEBOUNCE, ARGS_KILL_TIMEOUT, ARGS_TIMEOUT, ARGS_REQUIRE_KEYS, ARGS_ONCE,      \
-                ARGS_SIGNAL, ARGS_UPCASE, ARGS_SANITIZE, ARGS_PRISTINE, ARGS_SPLAY, ARGS_VALIDATE, \
-                ARGS_VALIDATE_TIMEOUT, ARGS_CACHE),                                                \
+      ARGS_LIST(ARGS_DEBOUNCE, ARGS_KILL_TIMEOUT, ARGS_TIMEOUT, ARGS_REQUIRE_KEYS,                 \
+                ARGS_NO_REQUIRE_KEYS, ARGS_ONCE, ARGS_SIGNAL, ARGS_UPCASE, ARGS_SANITIZE,          \
+                ARGS_PRISTINE, ARGS_SPLAY, ARGS_VALIDATE, ARGS_VALIDATE_TIMEOUT, ARGS_CACHE),      \
       cmd_env,                                                                                     \
-      "PREFIX [--once | --signal SIGNAL] [--upcase] [--sanitize] [--splay TIME] [--validate "      \
-      "COMMAND] [--cache FILE] [--require-keys] -- COMMAND [ARGUMENT]...",                         \
+      "PREFIX... [--once | --signal SIGNAL] [--upcase] [--sanitize] [--splay TIME] [--validate "   \
+      "COMMAND] [--cache FILE] [--no-require-keys] -- COMMAND [ARGUMENT]...",                      \
       "Run a command with the keys under PREFIX as environment variables, and restart the "        \
-      "command when the keys change.")                                                             \
+      "command when the keys change. A later PREFIX overrides an earlier one.")                    \
     X("help", NULL, 0, 3, ARGS_LIST(ARGS_OFFLINE, ARGS_ALL), cmd_help, "[COMMAND | --all]",        \
       "Show the usage and flags of a command.")                                                    \
     X("history", "configure", 0, 0,                                                                \
@@ -246,7 +248,7 @@
     X("kv", "put", 1, 2,                                                                           \
       ARGS_LIST(ARGS_CAS, ARGS_FLAGS, ARGS_TTL, ARGS_NOW, ARGS_MESSAGE, ARGS_OF_DRY_RUN),          \
       cmd_kv_put,                                                                                  \
-      "KEY [VALUE | - | @FILE] [--cas N] [--flags N] [--ttl TIME] [--now | --dry-run] [-m TEXT]",  \
+      "KEY {VALUE | - | @FILE} [--cas N] [--flags N] [--ttl TIME] [--now | --dry-run] [-m TEXT]",  \
       "Set the value of a key. Use `-` to read the value from standard input, or `@FILE` to read " \
       "it from a file.")                                                                           \
     X("kv", "patch", 2, ARGS_WORDS_MAX,                                                            \
@@ -255,12 +257,16 @@
       "TEXT]",                                                                                     \
       "Change settings in a JSON, YAML, .properties or .env value, and keep the rest of its "      \
       "text.")                                                                                     \
-    X("kv", "delete", 1, 1,                                                                        \
-      ARGS_LIST(ARGS_CAS, ARGS_RECURSE, ARGS_YES, ARGS_MESSAGE, ARGS_OF_DRY_RUN), cmd_kv_delete,   \
-      "KEY [--cas N | --recurse [--yes]] [--dry-run] [-m TEXT]",                                   \
-      "Delete a key, or all keys with a given prefix.")                                            \
-    X("kv", "rename", 2, 2, ARGS_LIST(ARGS_CAS, ARGS_MESSAGE), cmd_kv_rename,                      \
-      "KEY NEW_KEY [--cas N] [-m TEXT]",                                                           \
+    X("kv", "delete", 0, 1,                                                                        \
+      ARGS_LIST(ARGS_CAS, ARGS_RECURSE, ARGS_PREFIX, ARGS_ALL, ARGS_NO_STRICT, ARGS_YES,           \
+                ARGS_MESSAGE, ARGS_OF_DRY_RUN),                                                    \
+      cmd_kv_delete,                                                                               \
+      "{KEY [--cas N | --recurse | --prefix] | --all} [--yes] [--no-strict] [--dry-run] [-m "      \
+      "TEXT]",                                                                                     \
+      "Delete a key, a folder, or all keys with a given prefix.")                                  \
+    X("kv", "rename", 2, 2,                                                                        \
+      ARGS_LIST(ARGS_CAS, ARGS_EXPOSE_SECRETS, ARGS_NO_STRICT, ARGS_MESSAGE), cmd_kv_rename,       \
+      "KEY NEW_KEY [--cas N] [--expose-secrets] [--no-strict] [-m TEXT]",                          \
       "Rename a key atomically. The command fails if NEW_KEY already exists.")                     \
     X("kv", "list", 0, 1,                                                                          \
       ARGS_LIST(ARGS_AT, ARGS_STALE, ARGS_CONSISTENT, ARGS_LIMIT, ARGS_START_AFTER), cmd_kv_list,  \
@@ -279,19 +285,20 @@
       "show its last change, or its changes between two points.")                                  \
     X("kv", "copy", 2, 2,                                                                          \
       ARGS_LIST(ARGS_RECURSE, ARGS_DELETE, ARGS_EXCLUDE, ARGS_YES, ARGS_BATCHES, ARGS_STRICT,      \
-                ARGS_EXPOSE_SECRETS, ARGS_MESSAGE, ARGS_OF_DRY_RUN),                               \
+                ARGS_NO_STRICT, ARGS_ALL, ARGS_OVERWRITE_SECRETS, ARGS_EXPOSE_SECRETS,             \
+                ARGS_MESSAGE, ARGS_OF_DRY_RUN),                                                    \
       cmd_kv_copy,                                                                                 \
-      "SOURCE TARGET [--delete] [--exclude PATTERN]... [--strict] [--dry-run | --yes] "            \
-      "[--batches] [--expose-secrets] [-m TEXT]",                                                  \
+      "SOURCE TARGET [--delete] [--exclude PATTERN]... [--no-strict] [--dry-run | --yes] "         \
+      "[--batches] [--expose-secrets] [--overwrite-secrets] [-m TEXT]",                            \
       "Copy a key or a folder, such as `staging/shop/` to `prod/shop/`. Show a diff, and write "   \
       "the differences atomically.")                                                               \
     X("kv", "revert", 1, 1,                                                                        \
       ARGS_LIST(ARGS_RECURSE, ARGS_TO, ARGS_YES, ARGS_DRY_RUN, ARGS_BATCHES, ARGS_MESSAGE,         \
-                ARGS_STRICT, ARGS_SHOW_SECRETS),                                                   \
+                ARGS_STRICT, ARGS_NO_STRICT, ARGS_ALL, ARGS_SHOW_SECRETS),                         \
       cmd_kv_revert,                                                                               \
-      "KEY [--recurse] [--to POINT] [--yes | --dry-run] [--strict] [--batches] [-m TEXT]",         \
+      "KEY [--recurse] [--to POINT] [--yes | --dry-run] [--no-strict] [--batches] [-m TEXT]",      \
       "Undo the last change of a key or folder, or roll it back to an earlier state.")             \
-    X("kv", "forget", 1, 1, ARGS_LIST(ARGS_RECURSE, ARGS_YES), cmd_kv_forget,                      \
+    X("kv", "forget", 1, 1, ARGS_LIST(ARGS_RECURSE, ARGS_ALL, ARGS_YES), cmd_kv_forget,            \
       "KEY [--recurse] [--yes]",                                                                   \
       "Permanently erase the history of a key or folder. Current values are kept.")                \
     X("kv", "grep", 1, 2,                                                                          \
@@ -304,20 +311,22 @@
     X("kv", "sync", 2, 2,                                                                          \
       ARGS_LIST(ARGS_DELETE, ARGS_EXPAND, ARGS_DRY_RUN, ARGS_CHECK, ARGS_YES, ARGS_BATCHES,        \
                 ARGS_EXCLUDE, ARGS_KEEP_ROLLBACKS, ARGS_PROTECT_HOTFIXES, ARGS_STRICT,             \
+                ARGS_NO_KEEP_ROLLBACKS, ARGS_NO_PROTECT_HOTFIXES, ARGS_NO_STRICT, ARGS_ALL,        \
                 ARGS_SHOW_VALUES, ARGS_WAIT_ROLLOUT, ARGS_TIMEOUT, ARGS_MESSAGE,                   \
                 ARGS_SHOW_SECRETS),                                                                \
       cmd_kv_sync,                                                                                 \
-      "DIR PREFIX [--delete] [--expand] [--exclude PATTERN]... [--keep-rollbacks] "                \
-      "[--protect-hotfixes] [--strict] "                                                           \
+      "DIR PREFIX [--delete] [--expand] [--exclude PATTERN]... [--no-keep-rollbacks] "             \
+      "[--no-protect-hotfixes] [--no-strict] "                                                     \
       "[--dry-run | --check | --yes] [--batches] [--wait [--timeout TIME]] [-m TEXT] "             \
       "[--show-secrets] [--show-values]",                                                          \
       "Make the keys under PREFIX match the files in DIR. Show a diff, and write the differences " \
       "atomically.")                                                                               \
     X("kv", "export", 0, 1,                                                                        \
-      ARGS_LIST(ARGS_ENCRYPTION_KEY_FILE, ARGS_DIR, ARGS_FROM_SNAPSHOT, ARGS_STALE,                \
+      ARGS_LIST(ARGS_ENCRYPTION_KEY_FILE, ARGS_DIR, ARGS_PREFIX, ARGS_FROM_SNAPSHOT, ARGS_STALE,   \
                 ARGS_CONSISTENT),                                                                  \
-      cmd_kv_export, "[PREFIX] [--dir DIR] [--from-snapshot FILE | --stale | --consistent]",       \
-      "Export the keys that start with PREFIX as JSON that `raftkv kv import` can read, or as "    \
+      cmd_kv_export,                                                                               \
+      "[FOLDER] [--prefix | --dir DIR] [--from-snapshot FILE | --stale | --consistent]",           \
+      "Export the keys of a folder, or all keys, as JSON that `raftkv kv import` can read, or as " \
       "files.")                                                                                    \
     X("kv", "import", 0, 1, ARGS_LIST(ARGS_MESSAGE, ARGS_OF_DRY_RUN), cmd_kv_import,               \
       "[FILE | -] [--dry-run] [-m TEXT]",                                                          \
@@ -392,8 +401,8 @@
     X("schema", "get", 1, 1, NO_FLAGS, cmd_schema_get, "PREFIX", "Print the schema of PREFIX.")    \
     X("schema", "list", 0, 0, NO_FLAGS, cmd_schema_list, "",                                       \
       "List the prefixes that have a schema.")                                                     \
-    X("schema", "set", 2, 2, ARGS_LIST(ARGS_FORMAT, ARGS_STRICT, ARGS_DRY_RUN), cmd_schema_set,    \
-      "PREFIX {FILE | -} [--format FORMAT] [--strict] [--dry-run]",                                \
+    X("schema", "set", 2, 2, ARGS_LIST(ARGS_FORMAT, ARGS_STRICT, ARGS_NO_STRICT, ARGS_DRY_RUN),    \
+      cmd_schema_set, "PREFIX {FILE | -} [--format FORMAT] [--strict | --no-strict] [--dry-run]",  \
       "Require the values under PREFIX to satisfy a JSON Schema, and list the stored keys that "   \
       "do not.")                                                                                   \
     X("secret", "add", 1, 1, ARGS_LIST(ARGS_DRY_RUN, ARGS_YES), cmd_secret_add,                    \
@@ -464,7 +473,8 @@
       "Replace NAME.pem with a new certificate for the same names and key.")                       \
     X("top", NULL, 0, 0, NO_FLAGS, cmd_top, "",                                                    \
       "Show a live dashboard of cluster problems, members and throughput. Press q to quit.")       \
-    X("txn", NULL, 1, 1, ARGS_LIST(ARGS_MESSAGE), cmd_txn, "{FILE | -} [-m TEXT]",                 \
+    X("txn", NULL, 1, 1, ARGS_LIST(ARGS_ALL, ARGS_NO_STRICT, ARGS_MESSAGE), cmd_txn,               \
+      "{FILE | -} [--all] [--no-strict] [-m TEXT]",                                                \
       "Run the operations in a JSON file as one atomic transaction, and print the results.")       \
     X("version", NULL, 0, 0, ARGS_LIST(ARGS_OFFLINE), cmd_version, "", "Print the version.")
 

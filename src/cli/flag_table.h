@@ -69,6 +69,8 @@
            USES(IN("service maintenance",                                                          \
                    "Apply to all instances of the service NAME, on every host."),                  \
                 IN("app promote", "Skip the remaining steps, and make the candidate stable."),     \
+                IN("kv delete, kv sync, kv copy, kv revert, kv forget, txn",                       \
+                   "Confirm that the command may delete throughout the store."),                   \
                 IN("reload", "Reload every member, even if `--addr` names a single node."),        \
                 IN("help", "List every command, the global flags and the exit statuses.")))        \
     SWITCH(ALLOW_WEAKER_ACLS, "allow-weaker-acls",                                                 \
@@ -189,7 +191,7 @@
     SWITCH(EXPLAIN, "explain", "List each setting with its key and the values that it overrides.", \
            .conflicts = ARGS_LIST(ARGS_APP_FORMAT))                                                \
     SWITCH(EXPOSE_SECRETS, "expose-secrets",                                                       \
-           "Allow a secret value to be copied to a key that is not secret.")                       \
+           "Allow a secret value to get a name that is not secret.")                               \
     VALUE(FENCE_ENV, "fence-env", "VARIABLE", VARIABLE, fence_env,                                 \
           "Environment variable that passes the fencing token to the command.",                    \
           .default_value = "RAFTKV_FENCE")                                                         \
@@ -264,7 +266,8 @@
            .conflicts = ARGS_LIST(ARGS_NO_KEEP_ORDER))                                             \
     SWITCH(KEEP_ROLLBACKS, "keep-rollbacks",                                                       \
            "Leave a key that `kv revert` rolled back alone until its file changes, apply the "     \
-           "rest, and exit with status 3.")                                                        \
+           "rest, and exit with status 3. This is the default. The flag also makes the sync fail " \
+           "if the history is off.")                                                               \
     SWITCH(KEEP_TOKENS, "keep-tokens",                                                             \
            "Keep the cluster's current tokens and other ACL objects instead of restoring those "   \
            "in the backup.")                                                                       \
@@ -334,10 +337,25 @@
     SWITCH(NO_IDENTITIES, "no-identities",                                                         \
            "Remove all existing service, node and app identities.")                                \
     SWITCH(NO_KEEP_ORDER, "no-keep-order", "Sort settings by name, which is the default.")         \
+    SWITCH(NO_KEEP_ROLLBACKS, "no-keep-rollbacks",                                                 \
+           "Also overwrite the keys that `kv revert` rolled back.",                                \
+           .conflicts = ARGS_LIST(ARGS_KEEP_ROLLBACKS))                                            \
     SWITCH(NO_POLICIES, "no-policies", "Detach all policies.")                                     \
+    SWITCH(NO_PROTECT_HOTFIXES, "no-protect-hotfixes",                                             \
+           "Also overwrite or delete the keys that were written outside a sync.",                  \
+           .conflicts = ARGS_LIST(ARGS_PROTECT_HOTFIXES))                                          \
+    SWITCH(                                                                                        \
+        NO_REQUIRE_KEYS, "no-require-keys",                                                        \
+        "Run the command even if the prefixes have no keys, or keys that the token may not read.", \
+        .conflicts = ARGS_LIST(ARGS_REQUIRE_KEYS))                                                 \
     SWITCH(NO_RESTART, "no-restart",                                                               \
            "If the command exits by itself, exit with its status instead of restarting it.")       \
     SWITCH(NO_ROLES, "no-roles", "Detach all roles.")                                              \
+    SWITCH(NO_STRICT, "no-strict", "Make the change even if it breaks an app.",                    \
+           .conflicts = ARGS_LIST(ARGS_STRICT),                                                    \
+           USES(IN("kv copy",                                                                      \
+                   "Copy even if that breaks an app, or if an `--exclude` matches nothing."),      \
+                IN("schema set", "Accept keywords that look misspelled.")))                        \
     VALUE(                                                                                         \
         NODE, "node", "NODE", NODE, node,                                                          \
         "Catalog node that the instance belongs to (default: this machine's name).",               \
@@ -362,11 +380,14 @@
            .conflicts = ARGS_LIST(ARGS_SPLAY, ARGS_SIGNAL, ARGS_DEBOUNCE))                         \
     VALUE(OPTIONAL_LAYER, "optional-layer", "KEY", LAYERS, optional_layers,                        \
           "Like `--layer`, but the layer may be missing.")                                         \
-    SWITCH(                                                                                        \
-        OVERWRITE, "overwrite",                                                                    \
-        "Replace data in the target that differs from the source. With `--follow`, this "          \
-        "applies only to the initial copy.",                                                       \
-        USES(IN("app freeze", "Replace another caller's freeze even if it would last longer.")))   \
+    SWITCH(OVERWRITE, "overwrite",                                                                 \
+           "Replace data in the target that differs from the source. With `--follow`, this "       \
+           "applies only to the initial copy.",                                                    \
+           USES(IN("app freeze", "Replace another caller's freeze even if it would last longer."), \
+                IN("app set",                                                                      \
+                   "Replace the layers even if the new list lacks some of the present ones.")))    \
+    SWITCH(OVERWRITE_SECRETS, "overwrite-secrets",                                                 \
+           "Allow the copy of a folder to change or delete secret keys of TARGET.")                \
     SWITCH(PASSING, "passing", "Include only instances whose health checks are all passing.")      \
     VALUE(POINTER, "pointer", "POINTER", UTF8, pointer,                                            \
           "Print one setting of a settings file. POINTER is a JSON pointer, such as "              \
@@ -380,6 +401,9 @@
         USES(IN("cluster join", "Port of the local proxy (default: its previous port, or 8500)."), \
              IN("login", "Local port to which the browser returns.", .default_value = "8550",      \
                 .ignores_zero = true)))                                                            \
+    SWITCH(PREFIX, "prefix",                                                                       \
+           "Include every key that starts with the name, so that `app` also matches `apple`.",     \
+           .conflicts = ARGS_LIST(ARGS_CAS, ARGS_DIR))                                             \
     SWITCH(PRISTINE, "pristine", "Do not pass the existing environment variables to the command.") \
     VALUE(PRIVATE, "private", "DIR", DIRECTORY, private_folder,                                    \
           "Copy of the cluster's private folder (default: this machine's own).")                   \
@@ -389,8 +413,9 @@
           "Spring profile whose documents are merged too, or `none`. With `--merge spring`, "      \
           "it may be repeated or be a comma-separated list.")                                      \
     SWITCH(PROTECT_HOTFIXES, "protect-hotfixes",                                                   \
-           "Fail before the first write if a key that would change was last written outside a "    \
-           "sync.")                                                                                \
+           "Fail before the first write if a key that would change was written outside a sync "    \
+           "since the folder's first sync. This is the default. The flag also makes the sync "     \
+           "fail if the history is off.")                                                          \
     VALUE(READ, "read", "FOLDER", LIST, reads,                                                     \
           "Let the token read the keys in FOLDER: `shop` means `shop/`. May be repeated.")         \
     VALUE(READY_TIMEOUT, "ready-timeout", "TIME", NAME, ready_timeout,                             \
@@ -398,7 +423,7 @@
     SWITCH(RECURSE, "recurse", "Treat KEY as a prefix and include every key that starts with it.", \
            USES(IN("kv copy",                                                                      \
                    "Treat both names as folders, even if SOURCE does not end with a slash."),      \
-                IN("kv log, kv diff, kv revert, kv forget",                                        \
+                IN("kv log, kv diff, kv delete, kv revert, kv forget",                             \
                    "Treat KEY as a folder and include every key in it: `app` means `app/`.")))     \
     VALUE(RELOAD_COMMAND, "reload-command", "COMMAND", SHELL_COMMAND, reload_command,              \
           "Shell command that makes the program reload its files, instead of a restart. The "      \
@@ -407,7 +432,8 @@
     SWITCH(RENEW, "renew", "Only renew the certificate, without a working cluster.",               \
            .conflicts = ARGS_LIST(ARGS_APP))                                                       \
     SWITCH(REQUIRE_KEYS, "require-keys",                                                           \
-           "Treat a prefix without keys as an error: do not start or restart the command.")        \
+           "Do not start or restart the command if the prefixes have no keys, or a key that the "  \
+           "token may not read. This is the default.")                                             \
     VALUE(RESTORE, "restore", "FILE", FILE_NAME, restore,                                          \
           "Start the new cluster with the data of this backup.")                                   \
     SWITCH(RESTART_CANARY, "restart-canary",                                                       \
@@ -460,8 +486,8 @@
           "Stop the command with SIGNAL, and its descendants only after it has exited. By "        \
           "default, all of them receive SIGTERM at once.")                                         \
     SWITCH(STRICT, "strict", "Reject a schema with a keyword or format that has no effect.",       \
-           USES(IN("kv sync, kv copy, kv revert",                                                  \
-                   "Fail before the first write if the changes would break an app.")))             \
+           USES(IN("kv sync, kv copy, kv revert", "Fail before the first write if the changes "    \
+                                                  "would break an app. This is the default.")))    \
     VALUE(TAG, "tag", "TAG", LIST, tag, "Tag of the instance. May be repeated.",                   \
           USES(IN("service instances, service watch",                                              \
                   "Include only instances with this tag. May be repeated.")))                      \
