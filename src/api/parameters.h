@@ -115,6 +115,8 @@ enum { KV_LIST_LIMIT_MAX = 10000 }; /* the largest ?limit */
     ROW(partial, "partial", FLAG)                                                \
     ROW(used_key, "key", TEXT)                                                   \
     ROW(all, "all", SWITCH)                                                      \
+    ROW(strict, "strict", SWITCH)                                                \
+    ROW(expose_secrets, "expose-secrets", SWITCH)                                \
     ROW(now, "now", SWITCH)                                                      \
     ROW(secrets, "secrets", TEXT)                                                \
     ROW(expect, "expect", TEXT)                                                  \

@@ -62,6 +62,16 @@ void url_flags(struct rk_buf *url, const struct args *args)
     }
 }
 
+void url_confirmations(struct rk_buf *url, const struct args *args)
+{
+    if (args_has(args, ARGS_ALL)) {
+        url_query(url, "all");
+    }
+    if (args_has(args, ARGS_NO_STRICT)) {
+        url_query(url, "strict=false");
+    }
+}
+
 const char *url_text(struct rk_buf *url)
 {
     rk_buf_append_byte(url, '\0');

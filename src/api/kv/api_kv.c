@@ -522,7 +522,8 @@ const struct api_route kv_routes[] = {
      .rest_is_key = true,
      .rest_missing = key_missing,
      .parameters = PARAMETERS_READ | PARAMETER(flags) | PARAMETER(cas) | PARAMETER(acquire) |
-                   PARAMETER(release) | PARAMETER(ttl_ns) | PARAMETER(rename) | PARAMETER(queue_ns),
+                   PARAMETER(release) | PARAMETER(ttl_ns) | PARAMETER(rename) |
+                   PARAMETER(queue_ns) | PARAMETER(strict) | PARAMETER(expose_secrets),
      .has_raw_body = true,
      .takes_message = true,
      .takes_conditions = true,
@@ -560,7 +561,8 @@ const struct api_route kv_routes[] = {
      .needs = NEEDS_TO_WRITE(KEY),
      .rest = "key",
      .rest_is_key = true,
-     .parameters = PARAMETERS_READ | PARAMETER(recurse) | PARAMETER(cas),
+     .parameters =
+         PARAMETERS_READ | PARAMETER(recurse) | PARAMETER(cas) | PARAMETER(all) | PARAMETER(strict),
      .takes_message = true,
      .takes_conditions = true,
      .begin = delete_begin,

@@ -1,7 +1,6 @@
 #include "api/kv/kv_scope.h"
 
 #include "api/answer.h"
-#include "api/guesses.h"
 #include "api/request.h"
 
 struct sm_versions_scope kv_scope(const struct api_call *call)
@@ -14,10 +13,6 @@ bool kv_scope_check(const struct api_call *call, struct http_response *response)
 {
     const struct sm_versions_scope scope = kv_scope(call);
 
-    if (call->key.size == 0 && guess_query_has_prefix(call)) {
-        answer_text(response, 400, "The key or prefix belongs in the path, not in a parameter");
-        return false;
-    }
     if (scope.key.size > 0 || (scope.is_prefix && call->key.size == 0)) {
         return true;
     }

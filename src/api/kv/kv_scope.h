@@ -7,8 +7,8 @@
 
 /* The key in the path, which is a prefix if the request has `recurse` or `keys`. */
 struct sm_versions_scope kv_scope(const struct api_call *call);
-/* Validates the scope of a recursive delete, a revert or a purge. Returns false, with a response, for a missing key, for
- * slashes in place of the empty prefix, and for a write that seems to have its prefix in a parameter. */
+/* Validates the scope of a recursive delete, a revert or a purge. Returns false, with a response, for a missing key, and
+ * for slashes in place of the empty prefix. */
 bool kv_scope_check(const struct api_call *call, struct http_response *response);
 
 #endif
