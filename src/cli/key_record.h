@@ -18,14 +18,19 @@ struct key_record {
     bool is_too_large; /* in a migration: the value exceeds RaftKV's limit, and `value` is empty */
 };
 
-/* The commands differ in how they name all keys, so each of them gives the whole rule. */
-#define KEY_ADVICE_FOR_ALL                                                                       \
-    "to select all keys, pass --recurse with / to kv log, diff, revert and forget, but with '' " \
-    "to kv delete"
+#define KEY_ADVICE_FOR_ALL "to select all keys, pass / with --recurse"
 
 /* Makes "app/" of "app", "/app" or "app/", so that the prefix does not include "app2/". The whole store is "".
  * Returns false if the result is longer than a key. */
 RK_MUST_USE bool key_folder_prefix(const char *typed, char ret[static RK_KEY_SIZE_MAX + 1]);
+
+/* Whether `key` starts with `name`, but is neither that key nor in its folder, as `apple` for the name `app`. Neither has
+ * leading slashes. */
+static inline bool key_is_outside_folder(struct rk_bytes name, struct rk_bytes key)
+{
+    return name.size > 0 && name.data[name.size - 1] != '/' && key.size > name.size &&
+           rk_bytes_has_prefix(key, name) && key.data[name.size] != '/';
+}
 
 struct key_decoder {
     struct rk_buf text;
