@@ -219,8 +219,9 @@
       "Show the key of each member, and whether plaintext or an older key remains in its files.")  \
     X("env", NULL, 2, ARGS_WORDS_MAX,                                                              \
       ARGS_LIST(ARGS_DEBOUNCE, ARGS_KILL_TIMEOUT, ARGS_TIMEOUT, ARGS_REQUIRE_KEYS,                 \
-                ARGS_NO_REQUIRE_KEYS, ARGS_ONCE, ARGS_SIGNAL, ARGS_UPCASE, ARGS_SANITIZE,          \
-                ARGS_PRISTINE, ARGS_SPLAY, ARGS_VALIDATE, ARGS_VALIDATE_TIMEOUT, ARGS_CACHE),      \
+                ARGS_NO_REQUIRE_KEYS, ARGS_ALL, ARGS_ONCE, ARGS_SIGNAL, ARGS_UPCASE,               \
+                ARGS_SANITIZE, ARGS_PRISTINE, ARGS_SPLAY, ARGS_VALIDATE, ARGS_VALIDATE_TIMEOUT,    \
+                ARGS_CACHE),                                                                       \
       cmd_env,                                                                                     \
       "PREFIX... [--once | --signal SIGNAL] [--upcase] [--sanitize] [--splay TIME] [--validate "   \
       "COMMAND] [--cache FILE] [--no-require-keys] -- COMMAND [ARGUMENT]...",                      \
@@ -331,7 +332,8 @@
     X("kv", "import", 0, 1, ARGS_LIST(ARGS_MESSAGE, ARGS_OF_DRY_RUN), cmd_kv_import,               \
       "[FILE | -] [--dry-run] [-m TEXT]",                                                          \
       "Import keys from a file created by `raftkv kv export`.")                                    \
-    X("kv", "watch", 0, ARGS_WORDS_MAX, ARGS_LIST(ARGS_OF_WATCH_COMMAND, ARGS_TIMEOUT),            \
+    X("kv", "watch", 0, ARGS_WORDS_MAX,                                                            \
+      ARGS_LIST(ARGS_OF_WATCH_COMMAND, ARGS_ALL, ARGS_NO_REQUIRE_KEYS, ARGS_TIMEOUT),              \
       cmd_kv_watch, "[PREFIX [[--debounce TIME] -- COMMAND [ARGUMENT]...]]",                       \
       "Print each change to the keys that start with PREFIX, or run a command when they "          \
       "change.")                                                                                   \
@@ -401,8 +403,8 @@
     X("schema", "get", 1, 1, NO_FLAGS, cmd_schema_get, "PREFIX", "Print the schema of PREFIX.")    \
     X("schema", "list", 0, 0, NO_FLAGS, cmd_schema_list, "",                                       \
       "List the prefixes that have a schema.")                                                     \
-    X("schema", "set", 2, 2, ARGS_LIST(ARGS_FORMAT, ARGS_STRICT, ARGS_NO_STRICT, ARGS_DRY_RUN),    \
-      cmd_schema_set, "PREFIX {FILE | -} [--format FORMAT] [--strict | --no-strict] [--dry-run]",  \
+    X("schema", "set", 2, 2, ARGS_LIST(ARGS_FORMAT, ARGS_STRICT, ARGS_DRY_RUN), cmd_schema_set,    \
+      "PREFIX {FILE | -} [--format FORMAT] [--strict] [--dry-run]",                                \
       "Require the values under PREFIX to satisfy a JSON Schema, and list the stored keys that "   \
       "do not.")                                                                                   \
     X("secret", "add", 1, 1, ARGS_LIST(ARGS_DRY_RUN, ARGS_YES), cmd_secret_add,                    \

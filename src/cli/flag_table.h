@@ -65,14 +65,16 @@
           "catalog node).")                                                                        \
     VALUE(AFTER, "after", "APP", NAME, after,                                                      \
           "Let changes of shared layers wait until they are stable in APP, or `none`.")            \
-    SWITCH(ALL, "all", NULL,                                                                       \
-           USES(IN("service maintenance",                                                          \
-                   "Apply to all instances of the service NAME, on every host."),                  \
-                IN("app promote", "Skip the remaining steps, and make the candidate stable."),     \
-                IN("kv delete, kv sync, kv copy, kv revert, kv forget, txn",                       \
-                   "Confirm that the command may delete throughout the store."),                   \
-                IN("reload", "Reload every member, even if `--addr` names a single node."),        \
-                IN("help", "List every command, the global flags and the exit statuses.")))        \
+    SWITCH(                                                                                        \
+        ALL, "all", NULL,                                                                          \
+        USES(IN("service maintenance",                                                             \
+                "Apply to all instances of the service NAME, on every host."),                     \
+             IN("app promote", "Skip the remaining steps, and make the candidate stable."),        \
+             IN("kv delete, kv sync, kv copy, kv revert, kv forget, txn",                          \
+                "Confirm that the command may delete throughout the store."),                      \
+             IN("env, kv watch", "Let an empty PREFIX give the command every key of the store."),  \
+             IN("reload", "Reload every member, even if `--addr` names a single node."),           \
+             IN("help", "List every command, the global flags and the exit statuses.")))           \
     SWITCH(ALLOW_WEAKER_ACLS, "allow-weaker-acls",                                                 \
            "Copy even if the target's ACLs are not known to be as strict as the source's. Anyone " \
            "who can reach the target may then be able to read and change the data.")               \
@@ -347,15 +349,16 @@
     SWITCH(                                                                                        \
         NO_REQUIRE_KEYS, "no-require-keys",                                                        \
         "Run the command even if the prefixes have no keys, or keys that the token may not read.", \
-        .conflicts = ARGS_LIST(ARGS_REQUIRE_KEYS))                                                 \
+        .conflicts = ARGS_LIST(ARGS_REQUIRE_KEYS),                                                 \
+        USES(IN("kv watch",                                                                        \
+                "Run the command even if the prefix has keys that the token may not read.")))      \
     SWITCH(NO_RESTART, "no-restart",                                                               \
            "If the command exits by itself, exit with its status instead of restarting it.")       \
     SWITCH(NO_ROLES, "no-roles", "Detach all roles.")                                              \
     SWITCH(NO_STRICT, "no-strict", "Make the change even if it breaks an app.",                    \
            .conflicts = ARGS_LIST(ARGS_STRICT),                                                    \
            USES(IN("kv copy",                                                                      \
-                   "Copy even if that breaks an app, or if an `--exclude` matches nothing."),      \
-                IN("schema set", "Accept keywords that look misspelled.")))                        \
+                   "Copy even if that breaks an app, or if an `--exclude` matches nothing.")))     \
     VALUE(                                                                                         \
         NODE, "node", "NODE", NODE, node,                                                          \
         "Catalog node that the instance belongs to (default: this machine's name).",               \
