@@ -25,6 +25,12 @@ struct nodes {
     uint32_t count;
     uint32_t current;     /* index of the node to try next */
     uint64_t skips_count; /* how often a failure has moved on to another node or address */
+    /* The cluster time, as keyed_write.c has last asked for it. */
+    struct {
+        bool is_known;
+        uint64_t offset_ms; /* from the monotonic time, modulo 2^64 */
+        uint64_t until_ms;  /* when to ask again */
+    } time;
 };
 
 /* Parses a comma-separated list such as "a, b:8501, [::1], http://c/raftkv". The default port is the scheme's if

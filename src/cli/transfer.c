@@ -14,6 +14,7 @@
 #include "cli/connections.h"
 #include "cli/lookup.h"
 #include "cli/transfer_tls.h"
+#include "cli/write_key.h"
 
 enum {
     CONNECT_MS = 5000,
@@ -39,6 +40,11 @@ void client_choose(struct nodes *chosen, struct credentials *shown)
     has_had_response = false;
     nodes = chosen;
     credentials = shown;
+}
+
+struct nodes *transfer_nodes(void)
+{
+    return nodes;
 }
 
 struct credentials *transfer_credentials(void)
@@ -226,7 +232,7 @@ void transfer_begin(struct transfer *transfer, const struct client_request *requ
         transfer->headers, request->is_merge_patch ? "Content-Type: application/merge-patch+json"
                                                    : "Content-Type: application/octet-stream");
     if (request->token != NULL) {
-        char token[CLIENT_IDEMPOTENCY_KEY_SIZE + 32];
+        char token[WRITE_KEY_SIZE + 32];
         (void)snprintf(token, sizeof(token), "Idempotency-Key: %s", request->token);
         transfer->headers = curl_slist_append(transfer->headers, token);
     }
@@ -673,6 +679,9 @@ void transfer_do(const struct client_request *request, const struct transfer_kin
             kind->prepare(&transfer, kind->context);
         }
         run(&transfer, &round);
+        if (kind->record != NULL) {
+            kind->record(&transfer, kind->context);
+        }
         outcome_take(response, &is_open);
         attempts_record(&attempts, &transfer);
         is_rotated = !is_rotated && has_token_rotated(&transfer);

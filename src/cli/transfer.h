@@ -1,4 +1,4 @@
-/* transfer.h -- sends one request with libcurl and fails over between nodes. Used by client.c and auto_login.c.
+/* transfer.h -- sends one request with libcurl and fails over between nodes. Used by client.c, keyed_write.c and auto_login.c.
  *
  * A URL that is only a path can go to any chosen node. The next node is tried if one is unreachable, is full or
  * reports that it cannot serve. If a node received the request but does not respond, only reads and
@@ -41,10 +41,13 @@ struct transfer_kind {
     bool is_read_once;
     bool is_stream; /* keep the HTTP status even if the transfer is cut off */
     void (*prepare)(struct transfer *transfer, void *context); /* optional */
+    void (*record)(const struct transfer *transfer,
+                   void *context); /* optional; after each attempt */
     void *context;
 };
 
-/* Returns the credentials that client_choose() has set. */
+/* These return what client_choose() has set. */
+struct nodes *transfer_nodes(void);
 struct credentials *transfer_credentials(void);
 
 void transfer_do(const struct client_request *request, const struct transfer_kind *kind,
