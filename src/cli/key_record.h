@@ -13,6 +13,7 @@ struct key_record {
     struct rk_bytes value;
     uint64_t flags;
     uint64_t modify_index;
+    uint64_t ttl_ms; /* with has_ttl: the whole TTL, not the time that is left */
     bool is_locked;
     bool has_ttl;
     bool is_too_large; /* in a migration: the value exceeds RaftKV's limit, and `value` is empty */
