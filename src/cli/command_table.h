@@ -286,8 +286,8 @@
       "show its last change, or its changes between two points.")                                  \
     X("kv", "copy", 2, 2,                                                                          \
       ARGS_LIST(ARGS_RECURSE, ARGS_DELETE, ARGS_EXCLUDE, ARGS_YES, ARGS_BATCHES, ARGS_STRICT,      \
-                ARGS_NO_STRICT, ARGS_ALL, ARGS_OVERWRITE_SECRETS, ARGS_EXPOSE_SECRETS,             \
-                ARGS_MESSAGE, ARGS_OF_DRY_RUN),                                                    \
+                ARGS_NO_STRICT, ARGS_OVERWRITE_SECRETS, ARGS_EXPOSE_SECRETS, ARGS_MESSAGE,         \
+                ARGS_OF_DRY_RUN),                                                                  \
       cmd_kv_copy,                                                                                 \
       "SOURCE TARGET [--delete] [--exclude PATTERN]... [--no-strict] [--dry-run | --yes] "         \
       "[--batches] [--expose-secrets] [--overwrite-secrets] [-m TEXT]",                            \
@@ -328,10 +328,11 @@
       cmd_kv_export,                                                                               \
       "[FOLDER] [--prefix | --dir DIR] [--from-snapshot FILE | --stale | --consistent]",           \
       "Export the keys of a folder, or all keys, as JSON that `raftkv kv import` can read, or as " \
-      "files.")                                                                                    \
+      "files. Exit with status 3 if keys are left out.")                                           \
     X("kv", "import", 0, 1, ARGS_LIST(ARGS_MESSAGE, ARGS_OF_DRY_RUN), cmd_kv_import,               \
       "[FILE | -] [--dry-run] [-m TEXT]",                                                          \
-      "Import keys from a file created by `raftkv kv export`.")                                    \
+      "Import keys from a file created by `raftkv kv export`. Skip the keys whose lock is held, "  \
+      "and then exit with status 3.")                                                              \
     X("kv", "watch", 0, ARGS_WORDS_MAX,                                                            \
       ARGS_LIST(ARGS_OF_WATCH_COMMAND, ARGS_ALL, ARGS_NO_REQUIRE_KEYS, ARGS_TIMEOUT),              \
       cmd_kv_watch, "[PREFIX [[--debounce TIME] -- COMMAND [ARGUMENT]...]]",                       \

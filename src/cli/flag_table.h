@@ -70,7 +70,9 @@
         USES(IN("service maintenance",                                                             \
                 "Apply to all instances of the service NAME, on every host."),                     \
              IN("app promote", "Skip the remaining steps, and make the candidate stable."),        \
-             IN("kv delete, kv sync, kv copy, kv revert, kv forget, txn",                          \
+             IN("kv sync", "Confirm that `--delete` may delete throughout the store."),            \
+             IN("kv revert", "Confirm the revert of the whole store."),                            \
+             IN("kv delete, kv forget, txn",                                                       \
                 "Confirm that the command may delete throughout the store."),                      \
              IN("env, kv watch", "Let an empty PREFIX give the command every key of the store."),  \
              IN("reload", "Reload every member, even if `--addr` names a single node."),           \
@@ -143,7 +145,9 @@
           "higher (default: 10%). With 100%, they never fail a change.")                           \
     VALUE(DEFAULT_TOKEN_FILE, "default-token-file", "FILE", FILE_NAME, default_token_file,         \
           "File with the token for requests that have none. All local users get its rights.")      \
-    SWITCH(DELETE, "delete", "Also delete the keys under PREFIX that have no file.",               \
+    SWITCH(DELETE, "delete",                                                                       \
+           "Also delete the keys under PREFIX that have no file. Even without this flag, "         \
+           "`--expand` deletes the items that a list has lost.",                                   \
            USES(IN("kv copy", "Also delete the keys that only TARGET has.")))                      \
     VALUE(DESCRIPTION, "description", "TEXT", UTF8, description,                                   \
           "Free-form description of the ACL object.")                                              \
@@ -340,7 +344,7 @@
            "Remove all existing service, node and app identities.")                                \
     SWITCH(NO_KEEP_ORDER, "no-keep-order", "Sort settings by name, which is the default.")         \
     SWITCH(NO_KEEP_ROLLBACKS, "no-keep-rollbacks",                                                 \
-           "Also overwrite the keys that `kv revert` rolled back.",                                \
+           "Also overwrite the keys whose last write was a revert.",                               \
            .conflicts = ARGS_LIST(ARGS_KEEP_ROLLBACKS))                                            \
     SWITCH(NO_POLICIES, "no-policies", "Detach all policies.")                                     \
     SWITCH(NO_PROTECT_HOTFIXES, "no-protect-hotfixes",                                             \
