@@ -93,3 +93,22 @@ const struct app_change *app_changes_find(const struct app_changes *changes, str
 
     return first != NULL && first->key.size == key.size ? first : prefix_find(changes, key, 0);
 }
+
+static uint32_t deletions_mark(struct rk_buf *list, bool is_refusable)
+{
+    struct app_change *changes = (void *)list->data;
+    uint32_t count = 0;
+
+    for (size_t i = 0; i < count_of(list); i++) {
+        changes[i].is_refusable = is_refusable || !changes[i].is_deletion;
+        count += changes[i].is_deletion;
+    }
+    return count;
+}
+
+bool app_changes_mark_deletions(struct app_changes *changes, bool are_refusable)
+{
+    return deletions_mark(&changes->keys, are_refusable) +
+               deletions_mark(&changes->prefixes, are_refusable) >
+           0;
+}

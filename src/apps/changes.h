@@ -12,7 +12,7 @@ struct app_change {
     struct rk_bytes value;
     bool is_deletion;
     bool is_prefix;    /* a deletion of all keys that start with `key` */
-    bool is_refusable; /* a stored value, or the old name of a renamed key */
+    bool is_refusable; /* a stored value, or an unconfirmed deletion */
     uint32_t order;    /* set by app_changes_add() */
 };
 
@@ -28,6 +28,8 @@ void app_changes_done(struct app_changes *changes);
 void app_changes_add(struct app_changes *changes, struct app_change change);
 /* Call once, between the last app_changes_add() and the first lookup. */
 void app_changes_seal(struct app_changes *changes);
+/* Sets is_refusable of all deletions, and returns whether there are any. */
+bool app_changes_mark_deletions(struct app_changes *changes, bool are_refusable);
 
 /* Returns the change that decides the state of `key`, or NULL. */
 const struct app_change *app_changes_find(const struct app_changes *changes, struct rk_bytes key);

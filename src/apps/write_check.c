@@ -145,20 +145,34 @@ struct exposure {
     bool has_others;     /* there may also be changes that cannot be refused */
 };
 
+static void exposure_add(struct exposure *exposure, const struct sm_app_layer *layer,
+                         const struct app_change *change)
+{
+    if (!change->is_refusable || !layer->is_guarded) {
+        exposure->has_others = true;
+    } else if (exposure->key.size == 0) {
+        exposure->key = change->is_prefix ? layer->name : change->key;
+    }
+}
+
 static struct exposure exposure_of(struct guard *guard, const struct sm_app_layers *layers)
 {
-    struct exposure exposure = {.has_others = guard->changes->prefixes.size > 0};
+    const struct app_change *prefixes = (const void *)guard->changes->prefixes.data;
+    const size_t prefixes_count = guard->changes->prefixes.size / sizeof(*prefixes);
+    struct exposure exposure = {.has_others = false};
 
     for (uint32_t i = 0; i < layers->count; i++) {
         const struct sm_app_layer *layer = &layers->items[i];
         const struct app_change *change = NULL;
-        while (schema_budget_spend(&guard->trial.budget, LAYER_STEPS) &&
+        while (schema_budget_spend(&guard->trial.budget, LAYER_STEPS + prefixes_count) &&
                (change = app_changes_next(guard->changes, layer->name, change)) != NULL &&
                (app_layer_is_folder(layer) || change->key.size == layer->name.size)) {
-            if (!change->is_refusable || !layer->is_guarded) {
-                exposure.has_others = true;
-            } else if (exposure.key.size == 0) {
-                exposure.key = change->key;
+            exposure_add(&exposure, layer, change);
+        }
+        for (size_t k = 0; k < prefixes_count; k++) {
+            if (rk_bytes_has_prefix(layer->name, prefixes[k].key) ||
+                (app_layer_is_folder(layer) && rk_bytes_has_prefix(prefixes[k].key, layer->name))) {
+                exposure_add(&exposure, layer, &prefixes[k]);
             }
         }
     }
@@ -214,7 +228,7 @@ static enum app_outcome hold_judge(struct guard *guard, const struct sm_app *app
 }
 
 /* A command is refused only if its refusable changes alone would also break the app. Otherwise a valid write could make
- * the deletions in its transaction refusable. */
+ * the confirmed deletions in its transaction refusable. */
 static enum app_outcome app_judge(struct guard *guard, const struct sm_app *app,
                                   struct exposure exposure, struct app_merge *merge)
 {
@@ -223,8 +237,10 @@ static enum app_outcome app_judge(struct guard *guard, const struct sm_app *app,
     const bool is_merged =
         guard->merged != NULL && app_set_has(guard->merged, app->definition.name);
 
+    /* A sample can miss the key that keeps an app broken. */
     if (!has_hold(guard->trial.root, app) &&
-        (is_merged || app_sample_merges(&guard->trial, guard->changes, &app->definition))) {
+        (is_merged || (app->fault == SM_APP_OK &&
+                       app_sample_merges(&guard->trial, guard->changes, &app->definition)))) {
         return APP_UNHARMED;
     }
     if (merges(guard, app, guard->changes, false, merge)) {
@@ -232,6 +248,8 @@ static enum app_outcome app_judge(struct guard *guard, const struct sm_app *app,
     }
     if (merges(guard, app, NULL, false, &other)) {
         outcome = exposure.key.size > 0 ? APP_REFUSED : APP_HARMED;
+    } else if (!is_exhausted(guard)) {
+        outcome = APP_STILL_BROKEN;
     }
     if (outcome == APP_REFUSED && exposure.has_others) {
         if (merges(guard, app, guard->changes, true, &other) || guard->trial.budget.steps < 0) {

@@ -16,15 +16,16 @@
 bool app_write_check_is_used(const struct sm_root *root, struct rk_bytes key, bool is_prefix);
 
 /* Initializes *ret with the changes that the command makes to layers if its conditions hold. ret->count is 0 if there are
- * none, and nothing is allocated then. */
+ * none, and nothing is allocated then. See also app_changes_mark_deletions(). */
 void app_write_check_collect(const struct sm_root *root, const struct sm_command *command,
                              struct app_changes *ret);
 
 enum app_outcome {
     APP_UNHARMED,
-    APP_UNCHECKED, /* the work limit was reached before an app was found to break */
-    APP_HELD,      /* settings of an app stay held back; merge.held has them */
-    APP_HARMED, /* an app breaks, but only because of deletions or of layers that are not guarded */
+    APP_UNCHECKED,    /* the work limit was reached before an app was found to break */
+    APP_HELD,         /* settings of an app stay held back; merge.held has them */
+    APP_STILL_BROKEN, /* an app merges neither before nor after the changes */
+    APP_HARMED,       /* an app breaks, but only through changes that it cannot refuse */
     APP_REFUSED,
 };
 
@@ -43,7 +44,7 @@ struct app_verdict {
     /* From APP_HELD on: the first such app by name, and its fault. */
     struct sm_app app;
     struct app_merge merge; /* free with app_merge_done(), whatever the outcome */
-    struct rk_bytes key;    /* APP_REFUSED: a changed key in a guarded layer of the app */
+    struct rk_bytes key;    /* APP_REFUSED: a guarded layer of the app, or a changed key in it */
     struct app_set others;  /* APP_HARMED: further apps that break */
 };
 

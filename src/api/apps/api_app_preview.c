@@ -171,7 +171,7 @@ static bool list_take(struct form *form, const struct rk_json_value *body, const
     return true;
 }
 
-static void page_render(const struct form *form)
+static void page_render(struct form *form)
 {
     const struct api_call *call = form->call;
     struct app_unreported services = {.first = NULL};

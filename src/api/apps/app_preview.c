@@ -1,6 +1,7 @@
 #include "api/apps/app_preview.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "acl/secret_prefixes.h"
 #include "api/app_names.h"
@@ -80,6 +81,18 @@ static const char *outcome_of(const struct preview *it)
         return "rejected";
     }
     return it->before.merge.fault == SM_APP_OK ? "broken" : "still-broken";
+}
+
+/* Whether the app refuses the changes only if their deletions are not confirmed with ?strict=false. */
+static bool needs_confirmation(const struct preview *it, struct app_changes *changes)
+{
+    if (changes == NULL || strcmp(outcome_of(it), "broken") != 0) {
+        return false;
+    }
+    const bool refuses = app_changes_mark_deletions(changes, true) &&
+                         app_write_check_refuses(it->root, changes, &it->planned.definition);
+    (void)app_changes_mark_deletions(changes, false);
+    return refuses;
 }
 
 static const char *schema_verdict(const struct preview *it)
@@ -264,7 +277,7 @@ static void warnings_render(struct rk_json *json, const struct api_access *acces
 
 void app_preview_render(struct rk_json *json, const struct api_access *access,
                         const struct sm_root *root, const struct sm_app_definition *definition,
-                        const struct app_changes *changes, uint64_t instances_count)
+                        struct app_changes *changes, uint64_t instances_count)
 {
     struct preview it = {.root = root, .changes = changes};
     struct app_view view = {.access = access, .root = root};
@@ -276,6 +289,9 @@ void app_preview_render(struct rk_json *json, const struct api_access *access,
     rk_json_member_u64(json, "Instances", instances_count);
     rk_json_member_bool(json, "HasPolicy", sm_app_has_policy(definition));
     rk_json_member_text(json, "Outcome", outcome_of(&it));
+    if (needs_confirmation(&it, changes)) {
+        rk_json_member_bool(json, "NeedsConfirmation", true);
+    }
     fault_render(json, &it);
     rk_json_member_text(json, "Schema", schema_verdict(&it));
     rk_json_member_bool(json, "Partial", it.is_partial);

@@ -19,7 +19,7 @@ uint64_t app_preview_count(const struct api_access *access, const struct sm_root
 /* Writes an AppPreview object of at most about 2 MiB. The app need not exist, and `changes` may be NULL. */
 void app_preview_render(struct rk_json *json, const struct api_access *access,
                         const struct sm_root *root, const struct sm_app_definition *definition,
-                        const struct app_changes *changes, uint64_t instances_count);
+                        struct app_changes *changes, uint64_t instances_count);
 /* Adds the members Settings and Omitted, which compare the stable version with the change that waits. Call it only if
  * app_held_is_shown(). */
 void app_preview_deferred_render(struct rk_json *json, const struct sm_root *root,
