@@ -20,6 +20,7 @@
 
 enum {
     SHOWN_NAME_SIZE_MAX = 128,
+    NAMES_SIZE_MAX = 512 << 10,
     EXCLUDES_SIZE_MAX = SM_VERSIONS_EXCLUDES_MAX * (2 + RK_KEY_SIZE_MAX),
 };
 
@@ -57,6 +58,42 @@ static void warn_of_earlier_name(void *context, struct rk_bytes name)
     rk_buf_done(&text);
 }
 
+struct name_listing {
+    const struct api_call *call;
+    struct rk_json json;
+    uint64_t omitted_count;
+};
+
+static void earlier_name_render(void *context, struct rk_bytes name)
+{
+    struct name_listing *listing = context;
+
+    if (!access_shows(listing->call->access, ACL_KEY, name) ||
+        listing->json.buf->size > NAMES_SIZE_MAX) {
+        listing->omitted_count++;
+        return;
+    }
+    rk_json_object_begin(&listing->json);
+    rk_json_member_bytes(&listing->json, "Key", "KeyBytes", name);
+    rk_json_object_end(&listing->json);
+}
+
+static enum api_action earlier_names_respond(const struct api_call *call,
+                                             struct sm_versions_scope scope,
+                                             struct http_response *response)
+{
+    struct name_listing listing = {.call = call};
+
+    answer_json_begin(call, response, &listing.json);
+    rk_json_object_begin(&listing.json);
+    rk_json_member_array_begin(&listing.json, "EarlierNames");
+    sm_versions_visit_earlier_names(call->root, scope, earlier_name_render, &listing);
+    rk_json_array_end(&listing.json);
+    rk_json_member_u64(&listing.json, "OmittedNames", listing.omitted_count);
+    rk_json_object_end(&listing.json);
+    return API_RESPOND;
+}
+
 static enum api_action forget_begin(struct api_call *call, const struct node_view *node,
                                     struct http_response *response)
 {
@@ -74,6 +111,11 @@ static enum api_action forget_begin(struct api_call *call, const struct node_vie
     }
     if (!sm_forget_is_possible(call->root)) {
         return history_answer_disabled(response);
+    }
+    if (call->parameters.dry_run) {
+        return access_may_do(call->access, call->root, &command)
+                   ? earlier_names_respond(call, scope, response)
+                   : API_RESPOND;
     }
     sm_versions_visit_earlier_names(call->root, scope, warn_of_earlier_name, call);
     call->memo = app_access_remember(call->access, call->root);
@@ -327,7 +369,7 @@ const struct api_route history_routes[] = {
      .needs = NEEDS_TO_WRITE(KEY),
      .rest = "key",
      .rest_is_key = true,
-     .parameters = PARAMETERS_LOCAL | PARAMETER(pretty) | PARAMETER(recurse),
+     .parameters = PARAMETERS_LOCAL | PARAMETER(pretty) | PARAMETER(recurse) | PARAMETER(dry_run),
      .begin = forget_begin,
      .finish_write = forget_finish},
     {.path = NULL},

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "acl/secret_prefixes.h"
 #include "api/access.h"
 #include "api/answer.h"
 #include "api/conditions.h"
@@ -122,6 +123,35 @@ static bool lock_take(const struct api_call *call, struct sm_command *command,
     return true;
 }
 
+/* Whether the request's key, taken as a folder, contains a key that the caller may read. */
+static bool has_keys_below(const struct api_call *call, const struct sm_root *root)
+{
+    const struct rk_bytes key = request_key(call);
+    struct sm_kv_cursor cursor;
+    struct sm_kv_entry entry;
+    struct rk_buf folder;
+    bool is_found = false;
+
+    rk_buf_init(&folder, key.size + 1);
+    rk_buf_append(&folder, key.data, key.size);
+    rk_buf_append_text(&folder, key.data[key.size - 1] == '/' ? "" : "/");
+    sm_kv_cursor_init(&cursor, root, rk_buf_bytes(&folder));
+    while (!is_found && access_next_key(call->access, &cursor, &entry)) {
+        is_found = entry.key.size > key.size;
+    }
+    rk_buf_done(&folder);
+    return is_found;
+}
+
+static bool exposes_secret(const struct api_call *call, const struct sm_command *command)
+{
+    const struct rk_bytes secrets = secret_prefixes_get(call->root->registry.rows).rules;
+
+    return secret_prefixes_match(secrets, command->rename.key) > 0 &&
+           secret_prefixes_match(secrets, command->rename.new_key) == 0 &&
+           propose_is_authorized(call, command) && !propose_is_retry(call);
+}
+
 /* A value would be another write, and so would its flags: the key keeps what it has. */
 static enum api_action rename_begin(struct api_call *call, struct http_response *response)
 {
@@ -137,6 +167,20 @@ static enum api_action rename_begin(struct api_call *call, struct http_response 
     if ((given->given & others) != 0 || call->request->body.size > 0) {
         return answer_text(response, 400,
                            "?rename takes no request body and can be combined only with ?cas");
+    }
+    if (command.rename.key.data[command.rename.key.size - 1] == '/' &&
+        has_keys_below(call, call->root) && !propose_is_retry(call)) {
+        return answer_text(response, 400,
+                           "?rename moves one key, and would leave the keys of this folder behind");
+    }
+    if (!given->expose_secrets && exposes_secret(call, &command)) {
+        if (api_waits_for_refresh(call)) { /* this node may not know all secret prefixes yet */
+            return API_READ;
+        }
+        answer_error(response, HTTP_STATUS_UNPROCESSABLE_CONTENT, ERROR_EXPOSES_SECRET,
+                     "The key is secret, but its new name is not. Choose a name under a secret "
+                     "prefix, or confirm with --expose-secrets or ?expose-secrets");
+        return API_RESPOND;
     }
     return validator_propose(call, &command, (size_t)command.rename.key.size + given->rename.size,
                              response);
@@ -227,30 +271,13 @@ static enum api_action prefix_delete_begin(struct api_call *call, struct http_re
 {
     const struct sm_command command = {.type = SM_COMMAND_KV_DELETE_PREFIX,
                                        .delete_prefix = {.prefix = request_key(call)}};
+    const uint32_t size = command.delete_prefix.prefix.size;
 
-    return kv_scope_check(call, response)
-               ? validator_propose(call, &command, command.delete_prefix.prefix.size, response)
-               : API_RESPOND;
-}
-
-/* Whether the request's key, taken as a folder, contains a key that the caller may read. */
-static bool has_keys_below(const struct api_call *call, const struct sm_root *root)
-{
-    const struct rk_bytes key = request_key(call);
-    struct sm_kv_cursor cursor;
-    struct sm_kv_entry entry;
-    struct rk_buf folder;
-    bool is_found = false;
-
-    rk_buf_init(&folder, key.size + 1);
-    rk_buf_append(&folder, key.data, key.size);
-    rk_buf_append_text(&folder, key.data[key.size - 1] == '/' ? "" : "/");
-    sm_kv_cursor_init(&cursor, root, rk_buf_bytes(&folder));
-    while (!is_found && access_next_key(call->access, &cursor, &entry)) {
-        is_found = entry.key.size > key.size;
+    if (!kv_scope_check(call, response)) {
+        return API_RESPOND;
     }
-    rk_buf_done(&folder);
-    return is_found;
+    return size == 0 ? kv_scope_propose_delete_all(call, &command, size, response)
+                     : validator_propose(call, &command, size, response);
 }
 
 static enum api_action delete_begin(struct api_call *call, const struct node_view *node,

@@ -11,4 +11,9 @@ struct sm_versions_scope kv_scope(const struct api_call *call);
  * for slashes in place of the empty prefix. */
 bool kv_scope_check(const struct api_call *call, struct http_response *response);
 
+/* Like validator_propose(), for a command that deletes every key. Without ?all, it is refused if an enabled history could not
+ * undo it. */
+enum api_action kv_scope_propose_delete_all(struct api_call *call, const struct sm_command *command,
+                                            size_t bytes_size, struct http_response *response);
+
 #endif

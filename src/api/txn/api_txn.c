@@ -7,6 +7,7 @@
 #include "api/answer.h"
 #include "api/catalog/host.h"
 #include "api/kv/api_kv.h"
+#include "api/kv/kv_scope.h"
 #include "api/request.h"
 #include "api/router.h"
 #include "api/schema/validator.h"
@@ -37,6 +38,7 @@ struct txn_reading {
     bool has_registered; /* an operation on a node, a service or a check */
     bool has_checks;
     bool has_nodes;
+    bool deletes_all;
 };
 
 static enum api_action too_many(struct http_response *response, const char *what, uint64_t count,
@@ -83,6 +85,7 @@ static void op_take(struct txn_reading *reading, const struct txn_op *op)
     reading->has_registered |= op->kind != NULL;
     reading->has_nodes |= op->kind != NULL && *op->op.key.data == REGISTRY_ROW_NODE;
     reading->has_checks |= op->kind != NULL && *op->op.key.data == REGISTRY_ROW_CHECK;
+    reading->deletes_all |= op->op.verb == SM_KV_DELETE_TREE && op->op.key.size == 0;
     reading->trees += is_tree(op->op.verb) ? 1 : 0;
     reading->is_read_only = reading->is_read_only && sm_kv_verb_reads(op->op.verb);
     reading->size += sm_kv_op_size(&op->op);
@@ -187,7 +190,9 @@ static enum api_action command_make(struct api_call *call, const struct txn_read
             txn_services_collect(&call->root->registry, command.txn.ops, &call->prepared_body);
         }
         trees_note(call->access, command.txn.ops);
-        return validator_propose(call, &command, reading->ops.size, response);
+        return reading->deletes_all
+                   ? kv_scope_propose_delete_all(call, &command, reading->ops.size, response)
+                   : validator_propose(call, &command, reading->ops.size, response);
     }
     sm_command_encode(&command, &call->frame); /* kept for the read */
     return API_READ;

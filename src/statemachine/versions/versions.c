@@ -3,9 +3,12 @@
 #include "statemachine/versions/erased.h"
 #include "statemachine/versions/gaps.h"
 #include "statemachine/versions/rows.h"
+#include "statemachine/versions/store.h"
 #include "statemachine/versions/timeline.h"
 
 enum { SWEEPS_PER_AGE = 16 };
+/* A record is larger than its key by about RECORD_OVERHEAD. The reserve is for authors and for the slack of an eviction. */
+enum { RECORD_OVERHEAD = 72, RESERVE_DIVISOR = 16 };
 
 /* -- settings -- */
 
@@ -49,6 +52,52 @@ uint64_t sm_versions_wall_ms(const struct sm_versions_state *state, uint64_t tim
 
     return elapsed_ms < SM_WALL_MS_MAX - state->wall_ms ? state->wall_ms + elapsed_ms
                                                         : SM_WALL_MS_MAX;
+}
+
+static struct omap_place skip_excluded(const struct sm_root *root, struct omap_place at)
+{
+    const struct rk_bytes excludes = versions_excludes(root->versions.notes);
+    struct rk_bytes prefix;
+
+    for (struct rk_bytes rest = excludes;
+         at.item != NULL && sm_versions_exclude_next(&rest, &prefix);) {
+        if (rk_bytes_has_prefix(omap_item_key(at.item), prefix)) {
+            at = omap_first_after(root->kv,
+                                  (struct omap_cut){.key = prefix, .side = OMAP_AFTER_PREFIX});
+            rest = excludes;
+        }
+    }
+    return at;
+}
+
+bool sm_versions_would_lose_all(const struct sm_root *root)
+{
+    const struct sm_versions_state *state = &root->versions.state;
+    const struct omap_total total = omap_total(root->kv);
+    const uint64_t limit = versions_limit(state);
+    /* sm_versions_record_delete_prefix() records no key at all beyond these limits. */
+    const bool is_unrecorded = total.count > SM_VERSIONS_DELETE_KEYS_MAX ||
+                               total.size > SM_VERSIONS_DELETE_BYTES_MAX || total.size > limit;
+    const uint64_t room = is_unrecorded ? 0 : limit - limit / RESERVE_DIVISOR;
+    struct omap_place at = omap_first_after(root->kv, (struct omap_cut){.side = OMAP_BEFORE});
+    uint64_t size = 0;
+
+    if (!state->is_enabled) {
+        return false;
+    }
+    for (uint32_t i = 0; size <= room && (at = skip_excluded(root, at)).item != NULL; i++) {
+        struct omap_entry entry;
+        if (i == SM_VERSIONS_DELETE_KEYS_MAX) { /* the rest is too much to examine */
+            return total.count > omap_total(root->ttls).count + omap_total(root->locks).count;
+        }
+        omap_item_read(at.item, &entry);
+        if ((state->includes_locks || entry.lock_index == 0) &&
+            (state->includes_ttl || omap_find(root->ttls, entry.key) == NULL)) {
+            size += omap_size_of(entry.key.size, entry.value.size) + RECORD_OVERHEAD;
+        }
+        at = omap_next(root->kv, at);
+    }
+    return size > room;
 }
 
 uint64_t sm_versions_sweep_due_ms(const struct sm_versions_root *versions)

@@ -47,6 +47,10 @@ struct sm_versions_usage {
 };
 struct sm_versions_usage sm_versions_usage(const struct sm_root *root);
 
+/* Whether the history is enabled, but could not undo a deletion of all keys. Keys that it never records are no loss.
+ * Examines at most 16,384 keys. */
+bool sm_versions_would_lose_all(const struct sm_root *root);
+
 /* Returns the Unix time from which SM_COMMAND_VERSIONS_TRIM has keys to sweep, or UINT64_MAX. */
 uint64_t sm_versions_sweep_due_ms(const struct sm_versions_root *versions);
 
