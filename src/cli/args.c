@@ -50,6 +50,15 @@ static enum rk_status flag_unknown(const char *argument, char *message, size_t m
     return RK_INVALID;
 }
 
+/* For any other flag, an empty value comes from an unset variable, and must not select a default. */
+static bool may_be_empty(enum args_flag id)
+{
+    return args_list_contains(ARGS_LIST(ARGS_DESCRIPTION, ARGS_DISPLAY_NAME, ARGS_MAX_TOKEN_TTL,
+                                        ARGS_MESSAGE, ARGS_POINTER, ARGS_SELECTOR, ARGS_START_AFTER,
+                                        ARGS_TAGS, ARGS_TOKEN),
+                              id);
+}
+
 /* Reads the flag at argv[*at] and moves *at behind it and its value. */
 static enum rk_status flag_parse(int argc, char **argv, int *at, struct args *args, char *message,
                                  size_t message_size)
@@ -85,7 +94,17 @@ static enum rk_status flag_parse(int argc, char **argv, int *at, struct args *ar
                  flag->type->expected);
         return RK_INVALID;
     }
+    if (value != NULL && *value == '\0' && !may_be_empty(id)) {
+        snprintf(message, message_size, "--%s is empty", flag->name);
+        return RK_INVALID;
+    }
     return RK_OK;
+}
+
+/* "-" names standard input. No flag begins with a digit or a period, so a negative number needs no "--". */
+static bool is_word(const char *dashed)
+{
+    return dashed[1] == '\0' || strchr("0123456789.", dashed[1]) != NULL;
 }
 
 enum rk_status args_parse(int argc, char **argv, struct args *ret, char *message,
@@ -96,7 +115,7 @@ enum rk_status args_parse(int argc, char **argv, struct args *ret, char *message
     *ret = (struct args){.addr = NULL};
     for (int at = 1; at < argc;) {
         const char *argument = argv[at];
-        const bool is_flag = !only_words && argument[0] == '-' && argument[1] != '\0';
+        const bool is_flag = !only_words && argument[0] == '-' && !is_word(argument);
         if (is_flag && strcmp(argument, "--") == 0) {
             only_words = true;
             at++;

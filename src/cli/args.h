@@ -63,7 +63,7 @@ struct args {
     GLOBAL_FLAGS(ARGS_NO_FIELD, ARGS_FIELD)
 };
 
-/* Parses argv[1..]. "-" is a word, and so is everything after "--".
+/* Parses argv[1..]. "-" and negative numbers are words, and so is everything after "--".
  * Errors: RK_INVALID. `message` then describes the error, and `ret` holds the words before it. */
 RK_MUST_USE enum rk_status args_parse(int argc, char **argv, struct args *ret, char *message,
                                       size_t message_size);

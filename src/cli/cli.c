@@ -76,6 +76,11 @@ static enum cli_exit command_check(const struct cli *cli, const struct command *
     if (operands < command->operands_min || operands > command->operands_max) {
         return cli_usage(cli, args);
     }
+    const uint32_t empty = command_empty_operand(command, args);
+    if (empty > 0) {
+        return cli_fail(cli, CLI_USAGE, "argument %u is empty; usage: raftkv %s %s", empty,
+                        cli->what, command->operands);
+    }
     return CLI_DONE;
 }
 
@@ -147,6 +152,11 @@ static enum cli_exit command_run(struct cli *cli, const char *addr, struct args 
     }
     if (!args_list_contains(command->flags, ARGS_OFFLINE)) {
         const char *chosen = args->addr != NULL ? args->addr : addr;
+        if (chosen != NULL && *chosen == '\0') {
+            return cli_fail(
+                cli, CLI_USAGE,
+                "RAFTKV_ADDR is empty; give it an address, or unset it to use the default");
+        }
         if (!defaults_load(chosen, &defaults)) {
             return cli_fail(cli, CLI_USAGE, "RAFTKV_CLIENT_ENV: %s: %s", defaults.source,
                             strerror(errno));
@@ -158,7 +168,7 @@ static enum cli_exit command_run(struct cli *cli, const char *addr, struct args 
                               !args_list_contains(command->flags, ARGS_NO_TOKEN))) {
             return CLI_USAGE;
         }
-        addr = addr != NULL && *addr != '\0' ? addr : defaults.addr;
+        addr = addr != NULL ? addr : defaults.addr;
     }
     if (args->encryption_key_file != NULL &&
         keyring_load(args->encryption_key_file, false, message, sizeof(message)) != RK_OK) {

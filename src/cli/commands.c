@@ -94,6 +94,27 @@ static bool is_named(const struct command *command, const char *names)
     return false;
 }
 
+uint32_t command_empty_operand(const struct command *command, const struct args *args)
+{
+    /* Reads for which an empty prefix means all keys, and commands with their own rule for the whole store. */
+    static const char exempt[] =
+        "help, locks, schema check, kv get, kv list, kv grep, kv log, kv diff, kv watch, env, "
+        "kv delete, kv export, kv sync, kv copy, kv revert, kv forget";
+    const uint32_t first = command_words(command);
+    /* Only the first operand of these is a name. The words after "--" belong to a child process. */
+    const uint32_t end = is_named(command, "kv put, service maintenance") ? first + 1
+                         : command->operands_max == ARGS_WORDS_MAX
+                             ? args->words_count - args->words_behind
+                             : args->words_count;
+
+    for (uint32_t i = first; i < end && !is_named(command, exempt); i++) {
+        if (*args->words[i] == '\0') {
+            return i - first + 1;
+        }
+    }
+    return 0;
+}
+
 struct flag command_flag(const struct command *command, enum args_flag id)
 {
     struct flag flag = flag_table[id];

@@ -55,4 +55,8 @@ struct flag command_flag(const struct command *command, enum args_flag id);
 RK_MUST_USE bool command_resolve_flags(const struct command *command, struct args *args,
                                        char *message, size_t message_size);
 
+/* An empty name usually comes from an unset variable. Returns the position, from 1, of the first operand that is empty and must
+ * not be, or 0. The number of operands must be valid. */
+uint32_t command_empty_operand(const struct command *command, const struct args *args);
+
 #endif

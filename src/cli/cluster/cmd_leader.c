@@ -4,13 +4,8 @@
 enum cli_exit cmd_leader_transfer(struct cli *cli, const struct args *args)
 {
     const char *heir = args->words_count > 2 ? args->words[2] : NULL;
-
-    /* An empty variable of a script must not mean "anybody". */
-    if (heir != NULL && *heir == '\0') {
-        fputs("raftkv: leader transfer: the name of the node is empty\n", cli->err);
-        return CLI_USAGE;
-    }
     struct call call = call_begin(cli, "POST", "/v1/operator/raft/transfer-leader", NULL);
+
     url_parameter(&call.url, "id", heir);
     return call_run(call, NULL);
 }

@@ -1,16 +1,13 @@
 /* raftkv kv: put, delete, rename, list. */
 #include <jansson.h>
 #include <string.h>
-#include <sys/ioctl.h>
-#include <unistd.h>
 
-#include "base/assert.h"
+#include "base/equal.h"
 #include "base/limits.h"
-#include "base/text/json_read.h"
+#include "base/net/http_status.h"
 #include "cli/call.h"
 #include "cli/cli.h"
 #include "cli/confirm.h"
-#include "cli/history/undo_command.h"
 #include "cli/input.h"
 #include "cli/key_record.h"
 #include "cli/kv/dry_run.h"
@@ -18,234 +15,241 @@
 #include "cli/kv/kv_write.h"
 #include "cli/output.h"
 #include "cli/readable.h"
-#include "cli/terminal.h"
 
-enum { STATUS_OK = 200 };
-
-/* `echo x | raftkv kv put k` stores nothing of it, so that a loop which reads its keys from there goes
- * on; whoever meant the value is told. */
-static void unread_input_warn(const struct cli *cli)
+/* Leading slashes are no part of a key. */
+static const char *key_operand(const struct args *args, uint32_t position)
 {
-    int waiting = 0;
+    const char *typed = args_operand(args, position);
 
-    if (isatty(fileno(cli->in)) == 0 && ioctl(fileno(cli->in), FIONREAD, &waiting) == 0 &&
-        waiting > 0) {
-        fputs("raftkv: kv put: the value is empty: to read it from standard input, pass - as the "
-              "value\n",
-              cli->err);
-    }
+    return typed + strspn(typed, "/");
 }
 
-/* A missing value is often an unset variable. The key is read first, because the history may not have its old value. */
-static enum cli_exit put_without_value(struct call write, const struct args *args)
+static bool ends_with(const char *name, char last)
 {
-    const struct cli *cli = write.cli;
-    const char *key = write.name + strspn(write.name, "/");
-    struct call read = call_begin(cli, "GET", "/v1/kv/", key);
-    const json_t *old = call_send(&read) ? json_array_get(call_json(&read), 0) : NULL;
-    uint64_t before = reply_take_number(old, "ModifyIndex");
-    enum cli_exit result;
+    return *name != '\0' && name[strlen(name) - 1] == last;
+}
 
-    if (args_has(args, ARGS_NOW)) {
-        result = hotfix_run(write, args);
+/* Empty input is usually the output of a command that failed. Returns false after it has reported why it is refused. */
+static bool empty_input_check(const struct cli *cli, const char *key)
+{
+    struct call call = call_begin(cli, "GET", "/v1/kv/", key);
+    bool is_harmless = false;
+
+    url_query(&call.url, "raw");
+    if (!call_send(&call) && !client_is_key_missing(&call.response)) {
+        (void)call_refused(&call);
+    } else if (call.response.body.size > 0) {
+        cli_note(cli, "nothing was written: the input is empty, and the key has a value; to empty "
+                      "it, pass '' as the value");
     } else {
-        result = kv_write_send(&write, args);
-        before = write.response.index > 0 ? write.response.index - 1 : before;
-        call_done(&write);
+        is_harmless = true;
     }
-    if ((result == CLI_DONE || result == CLI_INCOMPLETE) && reply_bytes(old, "Value").size > 0) {
-        cli_note(cli, "warning: no value was given, so an empty value has replaced the old one");
-        struct undo_command undo = {.key = key, .to_index = before, .addr = args->addr};
-        /* `kv revert` takes a name that ends with a slash for a folder. */
-        if (key[strlen(key) - 1] != '/' && undo_command_count(cli, &undo) > 0) {
-            fputs("raftkv: kv put: to undo that, run: ", cli->err);
-            undo_command_print(&undo, cli->err);
-        }
-    } else if (result == CLI_DONE && old == NULL && strchr(key, '=') != NULL) {
-        cli_note(cli, "warning: the whole argument became the name of an empty key; put a space "
-                      "before a value");
-    }
-    return call_end(&read, result);
+    call_done(&call);
+    return is_harmless;
 }
 
 enum cli_exit cmd_kv_put(struct cli *cli, const struct args *args)
 {
+    const char *source = args_operand(args, 1);
     struct rk_buf value;
     enum cli_exit result = CLI_DONE;
 
-    if (args_operand(args, 0)[0] == '\0') {
-        fputs("raftkv: kv put: the key is empty\n", cli->err);
-        return CLI_USAGE;
-    }
     if (args->words_count < 4) {
-        unread_input_warn(cli);
+        return cli_fail(cli, CLI_USAGE,
+                        "the value is missing; pass it after the key, or - for standard input, or "
+                        "'' for an empty one");
     }
     rk_buf_init(&value, INPUT_SIZE_MAX);
-    if (input_read_operand(cli, args_operand(args, 1), &value) != RK_OK) {
+    if (input_read_operand(cli, source, &value) != RK_OK) {
         result = CLI_USAGE;
+    } else if (value.size == 0 && *source != '\0' &&
+               !empty_input_check(cli, args_operand(args, 0))) {
+        result = CLI_REFUSED;
     } else if (args_has(args, ARGS_DRY_RUN)) {
         result = dry_run_put(cli, args, rk_buf_bytes(&value));
     } else {
         struct call call = call_begin(cli, "PUT", "/v1/kv/", args_operand(args, 0));
         call.request.body = rk_buf_bytes(&value);
-        result = args->words_count < 4      ? put_without_value(call, args)
-                 : args_has(args, ARGS_NOW) ? hotfix_run(call, args)
-                                            : kv_write_run(call, args);
+        result = args_has(args, ARGS_NOW) ? hotfix_run(call, args) : kv_write_run(call, args);
     }
     rk_buf_done(&value);
     return result;
 }
 
-/* Leading slashes are no part of a key. */
-static bool is_empty(const char *key)
-{
-    return key[strspn(key, "/")] == '\0';
-}
+/* -- delete and rename -- */
 
-/* The number of keys that the token can see under a prefix, or -1 if they cannot be listed. */
-static long long keys_count(const struct cli *cli, const char *prefix)
-{
-    struct call call = call_begin(cli, "GET", "/v1/kv/", prefix);
-    struct rk_json_value list;
-    struct rk_json_fault fault;
-    long long count = -1;
+enum { SURVEY_PAGE_KEYS = 10000 };
 
-    url_query(&call.url, "keys");
-    if (!call_send(&call)) {
-        count = client_is_key_missing(&call.response) ? 0 : -1;
-    } else if (rk_json_read(rk_buf_bytes(&call.response.body), &list, &fault) == RK_OK &&
-               list.kind == RK_JSON_ARRAY) {
-        struct rk_json_walk walk;
-        struct rk_json_value key;
-        rk_json_walk_begin(&walk, &list);
-        for (count = 0; rk_json_walk_element(&walk, &key);) {
-            count++;
+/* The readable keys that start with a name. */
+struct survey {
+    uint64_t count;
+    bool has_own_key; /* the name itself is a key */
+    bool is_denied;   /* the token may not list them, which leaves the decision to the server */
+};
+
+/* Counts at least the first `count_max` keys. Returns false after it has reported a failure, which with `needs_folder`
+ * includes a key outside the folder `name`. */
+static bool survey_take(const struct cli *cli, const char *name, uint64_t count_max,
+                        bool needs_folder, struct survey *ret)
+{
+    struct call call = call_begin(cli, "GET", "/v1/kv/", NULL);
+    bool is_good = true;
+
+    *ret = (struct survey){.count = 0};
+    call.is_paced = true;
+    do {
+        call_next(&call, "GET", "/v1/kv/", name);
+        url_query(&call.url, "keys");
+        url_number(&call.url, "limit", count_max < SURVEY_PAGE_KEYS ? count_max : SURVEY_PAGE_KEYS);
+        call_continue(&call);
+        if (!call_send(&call)) {
+            ret->is_denied = call.response.status == HTTP_STATUS_FORBIDDEN;
+            is_good = ret->is_denied || client_is_key_missing(&call.response) ||
+                      call_refused(&call) == CLI_DONE;
+            break;
         }
-    }
+        const json_t *keys = call_json(&call);
+        for (size_t i = 0; is_good && i < json_array_size(keys); i++, ret->count++) {
+            const char *key = json_string_value(json_array_get(keys, i));
+            ret->has_own_key |= rk_bytes_equal_text(rk_bytes_of(key), name);
+            if (needs_folder && key_is_outside_folder(rk_bytes_of(name), rk_bytes_of(key))) {
+                cli_note(cli,
+                         "nothing was deleted: %s also matches %s; name the folder as %s/, or pass "
+                         "--prefix to delete all matches",
+                         name, key, name);
+                is_good = false;
+            }
+        }
+    } while (is_good && call.cursor.size > 0 && ret->count < count_max);
     call_done(&call);
-    return count;
+    return is_good;
 }
 
-/* `names` has the keys and folders that start with `prefix`. */
-static void neighbors_print(const struct cli *cli, const char *prefix, const json_t *names,
-                            bool has_more)
+/* Returns false after it has reported that `name`, which is not a key, stands for several: as a folder, or with a star. */
+static bool folder_refuse(const struct cli *cli, const char *name, const char *advice)
 {
-    uint32_t count = 0;
+    const bool has_star = ends_with(name, '*');
+    char prefix[RK_KEY_SIZE_MAX + 1];
+    struct survey below;
 
-    for (size_t i = 0; i < json_array_size(names); i++) {
-        const struct rk_bytes name = output_text(json_string_value(json_array_get(names, i)));
-        if (name.size > strlen(prefix) && name.data[strlen(prefix)] != '/') {
-            fputs(count++ == 0 ? "raftkv: kv delete: warning: the prefix also matches " : ", ",
-                  cli->err);
-            output_escaped(cli->err, name);
-        }
+    if (!key_folder_prefix(name, prefix)) {
+        return true; /* too long for a folder */
     }
-    if (count > 0) {
-        fprintf(cli->err, "%s; to delete only a folder, end the prefix with a slash\n",
-                has_more ? " and more" : "");
+    if (has_star) {
+        prefix[strlen(name) - 1] = '\0';
     }
-}
-
-/* Warns if the prefix `app` matches more than the key `app` and the folder `app/`. Returns false, with the cause on
- * cli->err, if no node responds. */
-static bool neighbors_warn(const struct cli *cli, const char *typed)
-{
-    const char *prefix = typed + strspn(typed, "/");
-
-    if (*prefix == '\0' || prefix[strlen(prefix) - 1] == '/') {
+    if (!survey_take(cli, prefix, 2, false, &below)) {
+        return false;
+    }
+    if (below.count == (uint64_t)below.has_own_key && !(has_star && below.has_own_key)) {
         return true;
     }
-    struct call call = call_begin(cli, "GET", "/v1/kv/", prefix);
-    url_query(&call.url, "keys&separator=/&limit=10");
-    if (call_send(&call)) {
-        neighbors_print(cli, prefix, call_json(&call), call.response.has_more);
-    } else if (call.response.status == 0) {
-        (void)call_refused(&call);
-    } else if (!client_is_key_missing(&call.response)) {
-        fputs("raftkv: kv delete: warning: cannot list what else starts with the prefix; to delete "
-              "only a folder, end the prefix with a slash\n",
-              cli->err);
-    }
-    const bool has_responded = call.response.status != 0;
-    call_done(&call);
-    return has_responded;
+    cli_note(
+        cli, "nothing was changed: %s %s", name,
+        has_star
+            ? "is not a key, and a star is not a wildcard; name the folder or prefix without it"
+            : advice);
+    return false;
 }
 
-static bool whole_store_confirm(const struct cli *cli, const struct args *args, long long count)
+/* Finds out what a delete would remove. Returns false after it has reported why it must not be sent. */
+static bool delete_check(const struct cli *cli, const struct args *args, const char *name,
+                         struct survey *ret)
 {
-    char question[96] = "Delete every key in the store?";
+    static const char advice[] = "is a folder; add --recurse to delete its keys";
+    const bool is_prefix = args_has(args, ARGS_RECURSE, ARGS_PREFIX, ARGS_ALL);
 
-    if (count >= 0) {
-        (void)snprintf(question, sizeof(question), "Delete every key in the store (%lld key%s)?",
-                       count, count == 1 ? "" : "s");
+    if (!survey_take(cli, name, is_prefix ? UINT64_MAX : 1,
+                     is_prefix && !args_has(args, ARGS_PREFIX), ret)) {
+        return false;
     }
-    return confirm_ask(cli, args, question);
+    if (is_prefix) {
+        return ret->count > 0 || !ends_with(name, '*') || folder_refuse(cli, name, advice);
+    }
+    ret->count = ret->has_own_key;
+    /* --cas names one key, so it is the way to delete only the key that marks a folder. */
+    const bool is_key = ret->has_own_key && (!ends_with(name, '/') || args_has(args, ARGS_CAS));
+    return is_key || ret->is_denied || folder_refuse(cli, name, advice);
+}
+
+static bool whole_store_confirm(const struct cli *cli, const struct args *args, uint64_t count)
+{
+    char question[96];
+
+    (void)snprintf(question, sizeof(question), "Delete every key in the store (%llu key%s)?",
+                   (unsigned long long)count, count == 1 ? "" : "s");
+    return !confirm_is_possible(cli) || confirm_ask(cli, args, question);
 }
 
 enum cli_exit cmd_kv_delete(struct cli *cli, const struct args *args)
 {
-    if (args_operand(args, 0)[0] == '\0' && !args_has(args, ARGS_RECURSE)) {
-        fputs("raftkv: kv delete: the key is empty\n", cli->err);
-        return CLI_USAGE;
+    const bool is_prefix = args_has(args, ARGS_RECURSE, ARGS_PREFIX, ARGS_ALL);
+    const char *name = key_operand(args, 0);
+    char folder[RK_KEY_SIZE_MAX + 1];
+    struct survey survey;
+
+    if (args_has(args, ARGS_ALL) && (*name != '\0' || args_has(args, ARGS_CAS))) {
+        return cli_fail(cli, CLI_USAGE,
+                        "--all deletes every key, so it takes no name and no --cas");
     }
-    const bool is_slash = args_has(args, ARGS_RECURSE) && args_operand(args, 0)[0] == '/' &&
-                          is_empty(args_operand(args, 0));
-    if (is_slash && args_has(args, ARGS_DRY_RUN)) {
-        return cli_fail(cli, CLI_REFUSED, "keys cannot begin with a slash; " KEY_ADVICE_FOR_ALL);
+    if (*name == '\0' && !args_has(args, ARGS_ALL)) {
+        return cli_fail(cli, CLI_USAGE,
+                        "the key is empty; to delete every key in the store, pass --all");
     }
-    if (args_has(args, ARGS_RECURSE) && !neighbors_warn(cli, args_operand(args, 0))) {
+    if (!delete_check(cli, args, name, &survey)) {
         return CLI_REFUSED;
+    }
+    /* The slash protects the neighbors that were created since the check, or that the token cannot see. */
+    if (is_prefix && !args_has(args, ARGS_PREFIX) && !survey.has_own_key &&
+        key_folder_prefix(name, folder)) {
+        name = folder;
     }
     if (args_has(args, ARGS_DRY_RUN)) {
-        return dry_run_delete(cli, args);
+        return dry_run_delete(cli, args, name, is_prefix);
     }
-    /* A script that redirects its input or its errors gets no count and no question. */
-    const bool is_interactive = args_has(args, ARGS_RECURSE) && confirm_is_possible(cli) &&
-                                terminal_behind(cli->err) != NULL;
-    const long long count = is_interactive ? keys_count(cli, args_operand(args, 0)) : -1;
-    if (is_interactive && is_empty(args_operand(args, 0)) &&
-        !whole_store_confirm(cli, args, count)) {
+    if (args_has(args, ARGS_ALL) && !whole_store_confirm(cli, args, survey.count)) {
         return CLI_REFUSED;
     }
-    const enum cli_exit result =
-        kv_write_run(call_begin(cli, "DELETE", "/v1/kv/", args_operand(args, 0)), args);
-    if (result == CLI_DONE && count >= 0) {
-        fprintf(cli->err, "Deleted %lld key%s.\n", count, count == 1 ? "" : "s");
-    } else if (result != CLI_DONE && is_slash) {
-        cli_note(cli, KEY_ADVICE_FOR_ALL);
+    struct call call = call_begin(cli, "DELETE", "/v1/kv/", name);
+    if (is_prefix && !args_has(args, ARGS_RECURSE)) {
+        url_query(&call.url, "recurse");
+    }
+    url_confirmations(&call.url, args);
+    const enum cli_exit result = kv_write_run(call, args);
+    if (result == CLI_DONE && !survey.is_denied) {
+        fprintf(cli->err, "Deleted %llu key%s.\n", (unsigned long long)survey.count,
+                survey.count == 1 ? "" : "s");
     }
     return result;
 }
 
-static void folder_rename_warn(const struct cli *cli, const char *folder)
-{
-    struct call call = call_begin(cli, "GET", "/v1/kv/", folder);
-
-    url_query(&call.url, "keys&limit=2");
-    const json_t *keys = call_send(&call) ? call_json(&call) : NULL;
-    /* The folder's own key sorts first. */
-    if (json_string_length(json_array_get(keys, json_array_size(keys) - 1)) > strlen(folder)) {
-        cli_note(cli, "warning: the keys below this folder remain: to move them, use `raftkv kv "
-                      "copy`, and then `raftkv kv delete --recurse`");
-    }
-    call_done(&call);
-}
-
 enum cli_exit cmd_kv_rename(struct cli *cli, const struct args *args)
 {
-    if (is_empty(args_operand(args, 0)) || is_empty(args_operand(args, 1))) {
-        fprintf(cli->err, "raftkv: kv rename: the %skey is empty\n",
-                is_empty(args_operand(args, 0)) ? "" : "new ");
-        return CLI_USAGE;
+    const char *key = key_operand(args, 0);
+    const char *new_key = key_operand(args, 1);
+
+    if (*key == '\0' || *new_key == '\0') {
+        return cli_fail(cli, CLI_USAGE, "the %skey is empty", *key == '\0' ? "" : "new ");
     }
-    struct call call = call_begin(cli, "PUT", "/v1/kv/", args_operand(args, 0));
+    if (!ends_with(key, '/') && ends_with(new_key, '/')) {
+        return cli_fail(cli, CLI_REFUSED,
+                        "nothing was changed: %s is a folder; give the whole new name", new_key);
+    }
+    if (ends_with(key, '/') && !folder_refuse(cli, key,
+                                              "is a folder; to move its keys, use `raftkv kv "
+                                              "copy`, and then `raftkv kv delete --recurse`")) {
+        return CLI_REFUSED;
+    }
+    struct call call = call_begin(cli, "PUT", "/v1/kv/", key);
     url_parameter(&call.url, "rename", args_operand(args, 1));
-    const enum cli_exit result = kv_write_send(&call, args);
-    if (call.name[strlen(call.name) - 1] == '/' && !client_may_pass(&call.response)) {
-        folder_rename_warn(cli, call.name + strspn(call.name, "/"));
+    if (args_has(args, ARGS_EXPOSE_SECRETS)) {
+        url_query(&call.url, "expose-secrets");
     }
-    return call_end(&call, result);
+    url_confirmations(&call.url, args);
+    return kv_write_run(call, args);
 }
+
+/* -- list -- */
 
 /* What was asked for is not all that there is. */
 static void more_print(const struct cli *cli, const json_t *last)
@@ -289,7 +293,7 @@ static enum cli_exit list_answer(const struct cli *cli, const struct args *args,
         fputs(args->json ? "[]\n" : "", cli->out);
         return CLI_DONE;
     }
-    if (response->status != STATUS_OK) {
+    if (response->status != HTTP_STATUS_OK) {
         return cli_refused(cli, "kv list", response);
     }
     return args->json ? call_print(call, NULL)

@@ -30,10 +30,7 @@ static struct dry_run dry_run_begin(const struct cli *cli, const struct args *ar
 {
     const char *typed = args_operand(args, 0);
 
-    return (struct dry_run){.cli = cli,
-                            .args = args,
-                            .scope = typed + strspn(typed, "/"),
-                            .is_prefix = args_has(args, ARGS_RECURSE)};
+    return (struct dry_run){.cli = cli, .args = args, .scope = typed + strspn(typed, "/")};
 }
 
 static enum cli_exit dry_run_end(struct dry_run *run, enum cli_exit result)
@@ -147,6 +144,17 @@ static bool schemas_check(const struct dry_run *run)
     return precheck_end(&check);
 }
 
+static bool needs_confirmation(const struct preview *preview)
+{
+    for (void *at = json_object_iter(preview->entries); at != NULL;
+         at = json_object_iter_next(preview->entries, at)) {
+        if (reply_is_true(json_object_iter_value(at), "NeedsConfirmation")) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool apps_check(const struct dry_run *run, const struct plan *plan, struct preview *preview)
 {
     struct key_plan keys;
@@ -163,6 +171,10 @@ static bool apps_check(const struct dry_run *run, const struct plan *plan, struc
     }
     const bool is_accepted = key_plan_check(&keys, run->args, preview);
     key_plan_done(&keys);
+    if (is_accepted && !args_has(run->args, ARGS_NO_STRICT) && needs_confirmation(preview)) {
+        cli_note(run->cli, "the delete would break an app; to proceed anyway, pass --no-strict");
+        return false;
+    }
     return is_accepted;
 }
 
@@ -330,9 +342,10 @@ static bool prefix_read(struct dry_run *run)
     return !source.is_partial;
 }
 
-enum cli_exit dry_run_delete(const struct cli *cli, const struct args *args)
+enum cli_exit dry_run_delete(const struct cli *cli, const struct args *args, const char *name,
+                             bool is_prefix)
 {
-    struct dry_run run = dry_run_begin(cli, args);
+    struct dry_run run = {.cli = cli, .args = args, .scope = name, .is_prefix = is_prefix};
     const bool is_ready =
         run.is_prefix ? prefix_read(&run) : key_set_fetch_one(&run.live, cli, run.scope);
 

@@ -20,7 +20,8 @@ enum cli_exit dry_run_patch(const struct cli *cli, const struct args *args,
 /* Reports why the key cannot be patched, as the server would, but without names from a secret value. */
 void dry_run_patch_fail(const struct cli *cli, const struct args *args,
                         struct schema_violation *violation);
-enum cli_exit dry_run_delete(const struct cli *cli, const struct args *args);
+enum cli_exit dry_run_delete(const struct cli *cli, const struct args *args, const char *name,
+                             bool is_prefix);
 /* `document` is a valid file of keys (kv_file.h). */
 enum cli_exit dry_run_import(const struct cli *cli, const struct args *args,
                              struct rk_bytes document);

@@ -135,8 +135,10 @@ static bool batch_send(struct pass *pass)
     if (batch->ops_count == 0) {
         return true;
     }
+    /* The source has deleted these keys already, so an app must not stop the copy. */
+    const char *url = pass->batch_deletions_count > 0 ? "/v1/txn?strict=false" : "/v1/txn";
     endpoint_call(target, &(struct client_request){.method = "PUT",
-                                                   .url = "/v1/txn",
+                                                   .url = url,
                                                    .body = kv_batch_finish(batch),
                                                    .timeout_ms = CLIENT_CALL_TIMEOUT_MS,
                                                    .is_repeatable = true});

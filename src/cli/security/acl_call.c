@@ -5,13 +5,8 @@
 
 json_t *acl_fetch(struct call call)
 {
-    json_t *object = NULL;
+    json_t *object = json_incref(call_fetch(&call));
 
-    if (call.name != NULL && call.name[0] == '\0') {
-        cli_note(call.cli, "the name or id is empty");
-    } else {
-        object = json_incref(call_fetch(&call));
-    }
     call_done(&call);
     return object;
 }
