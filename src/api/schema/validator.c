@@ -11,6 +11,7 @@
 #include "api/key_format.h"
 #include "api/propose.h"
 #include "api/request.h"
+#include "api/router.h"
 #include "api/schema/line_breaks.h"
 #include "api/warning.h"
 #include "apps/write_check.h"
@@ -223,8 +224,10 @@ static void app_describe(const struct api_call *call, const struct sm_app_defini
 }
 
 static void refusal_respond(const struct api_call *call, const struct app_changes *changes,
-                            const struct app_verdict *verdict, struct http_response *response)
+                            const struct app_verdict *verdict, bool is_confirmable,
+                            struct http_response *response)
 {
+    static const char way_out[] = " (to proceed anyway, pass --no-strict or ?strict=false)";
     const struct app_merge *merge = &verdict->merge;
     const struct rk_bytes fault_key = rk_buf_bytes(&merge->key);
     const bool is_of_changed_key =
@@ -232,14 +235,16 @@ static void refusal_respond(const struct api_call *call, const struct app_change
     const bool is_shown = may_see_fault(call, verdict, is_of_changed_key);
     const bool has_position = is_shown && is_of_changed_key;
     char app[SM_APP_NAME_SIZE_MAX + 16];
-    char message[sizeof(app) + sizeof(merge->detail) + sizeof(LINE_BREAKS_HINT) + 40];
+    char message[sizeof(app) + sizeof(merge->detail) + sizeof(way_out) + sizeof(LINE_BREAKS_HINT) +
+                 40];
     struct rk_json json;
 
     app_describe(call, &verdict->app.definition, app, sizeof(app));
-    (void)snprintf(message, sizeof(message), "the write would break %s: %s", app,
+    (void)snprintf(message, sizeof(message), "the write would break %s: %s%s", app,
                    has_position ? merge->violation.message
                    : is_shown   ? merge->detail
-                                : "the cause is shown only with read permission on all its layers");
+                                : "the cause is shown only with read permission on all its layers",
+                   is_confirmable ? way_out : "");
     if (has_position && merge->fault == SM_APP_SYNTAX &&
         settings_format_of(fault_key) != SETTINGS_JSON &&
         settings_format_of(fault_key) != SETTINGS_NONE) {
@@ -247,6 +252,7 @@ static void refusal_respond(const struct api_call *call, const struct app_change
     }
     response->status = 422;
     answer_json_begin(call, response, &json);
+    response->code = is_confirmable ? ERROR_BREAKS_APP : ERROR_NONE;
     rk_json_object_begin(&json);
     rk_json_member_bytes(&json, "Key", "KeyBytes", has_position ? fault_key : verdict->key);
     rk_json_member_u64(&json, "Line", has_position ? merge->violation.line : 0);
@@ -305,6 +311,13 @@ static void verdict_warn(struct api_call *call, const struct app_verdict *verdic
         app_describe(call, &verdict->app.definition, app, sizeof(app));
         (void)snprintf(text, sizeof(text), "settings of %s stay held back%s", app, names);
         warning_add(call, text);
+    } else if (verdict->outcome == APP_STILL_BROKEN) {
+        app_describe(call, &verdict->app.definition, app, sizeof(app));
+        (void)snprintf(text, sizeof(text),
+                       "%s is broken, and will not serve this change until it is repaired (see "
+                       "`raftkv app status`)",
+                       app);
+        warning_add(call, text);
     } else if (verdict->outcome == APP_HARMED) {
         app_describe(call, &verdict->app.definition, app, sizeof(app));
         (void)snprintf(text, sizeof(text), "the write breaks %s, which keeps its last good version",
@@ -312,6 +325,32 @@ static void verdict_warn(struct api_call *call, const struct app_verdict *verdic
         warning_add(call, text);
         others_warn(call, &verdict->others);
     }
+}
+
+/* Returns whether the verdict is a refusal that ?strict=false would lift. A route without that parameter, such as the end of
+ * a session, refuses no deletion. */
+static bool apps_judge(const struct api_call *call, struct app_changes *changes,
+                       const struct app_set *merged, int64_t steps, struct app_verdict *ret)
+{
+    const bool is_strict = (call->parameters.given & PARAMETER(strict)) != 0
+                               ? call->parameters.strict
+                               : (call->route->parameters & PARAMETER(strict)) != 0;
+    const bool has_deletions = app_changes_mark_deletions(changes, is_strict);
+    struct app_verdict confirmed;
+
+    app_write_check_judge(call->root, changes, merged, steps, ret);
+    if (ret->outcome != APP_REFUSED || !is_strict || !has_deletions) {
+        return false;
+    }
+    (void)app_changes_mark_deletions(changes, false);
+    app_write_check_judge(call->root, changes, merged, steps, &confirmed);
+    if (confirmed.outcome != APP_REFUSED) {
+        app_merge_done(&confirmed.merge);
+        return true;
+    }
+    app_merge_done(&ret->merge);
+    *ret = confirmed;
+    return false;
 }
 
 /* Proposes the command unless an app refuses it. `steps` remain of the write's budget. */
@@ -330,12 +369,12 @@ static enum api_action apps_propose(struct api_call *call, const struct sm_comma
         return propose(call, command, bytes_size);
     }
     app_warnings_predict(call, &changes, &prediction);
-    app_write_check_judge(call->root, &changes, &prediction.merged, steps, &verdict);
+    const bool is_confirmable = apps_judge(call, &changes, &prediction.merged, steps, &verdict);
     /* This node may not have applied a change of the app or of its other layers. */
     if (verdict.outcome == APP_REFUSED && api_waits_for_refresh(call)) {
         action = API_READ;
     } else if (verdict.outcome == APP_REFUSED) {
-        refusal_respond(call, &changes, &verdict, response);
+        refusal_respond(call, &changes, &verdict, is_confirmable, response);
     } else {
         /* The hotfix that follows such a write passes freezes and releases its settings. */
         const bool is_hotfix = http_request_header(call->request, "X-Raftkv-Hotfix") != NULL;
