@@ -9,9 +9,10 @@
 #include "base/status.h"
 #include "storage/snap_file.h"
 
-/* The bytes are valid during the call. A status other than RK_OK stops the reader, which returns it. */
+/* The bytes are valid during the call, and `ttl_ms` is 0 for a permanent key.
+ * A status other than RK_OK stops the reader, which returns it. */
 typedef enum rk_status backup_key_visit(void *context, struct rk_bytes key, struct rk_bytes value,
-                                        uint64_t flags);
+                                        uint64_t flags, uint64_t ttl_ms);
 
 /* Verifies the whole backup, and then passes each key to `visit`, in key order.
  * Errors: those of backup_verify(), with the cause in *ret_why, and those of `visit`. */

@@ -5,6 +5,7 @@
 
 #include "base/text/json_read.h"
 #include "base/text/parse.h"
+#include "cli/kv/kv_file.h"
 
 bool key_folder_prefix(const char *typed, char ret[static RK_KEY_SIZE_MAX + 1])
 {
@@ -70,6 +71,6 @@ bool key_decode(struct key_decoder *decoder, struct rk_bytes element, struct key
                                .has_ttl = members[TTL].kind == RK_JSON_TEXT,
                                .is_locked = members[SESSION].kind == RK_JSON_TEXT &&
                                             members[SESSION].text.size > sizeof("\"\"") - 1};
-    return number_read(&members[FLAGS], &ret->flags) &&
+    return number_read(&members[FLAGS], &ret->flags) && kv_ttl_read(&members[TTL], &ret->ttl_ms) &&
            number_read(&members[MODIFY_INDEX], &ret->modify_index);
 }

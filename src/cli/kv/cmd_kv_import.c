@@ -1,26 +1,18 @@
 /* raftkv kv import: writes the keys of a file, in one transaction if they fit. The whole file is validated before the first
  * write. Writing a key twice has no effect, so an import that stopped can be repeated. */
-#include <string.h>
-
 #include "base/net/http_status.h"
 #include "base/text/json_usage.h"
+#include "base/text/parse.h"
 #include "cli/call.h"
 #include "cli/input.h"
 #include "cli/kv/dry_run.h"
 #include "cli/kv/import_undo.h"
 #include "cli/kv/kv_batch.h"
 #include "cli/kv/kv_file.h"
-#include "cli/output.h"
 #include "cli/progress.h"
 #include "cli/schema/precheck.h"
-#include "cli/warning.h"
 
-enum {
-    FILE_SIZE_MAX = 1 << 30,
-    EMPTIED_SHOWN_MAX = 10,
-    KEY_SHOWN_SIZE_MAX = 200,
-    WARNING_SIZE = 512,
-};
+enum { FILE_SIZE_MAX = 1 << 30 };
 
 struct importing {
     const struct cli *cli;
@@ -30,9 +22,11 @@ struct importing {
     struct kv_batch batch;
     struct undo_log undo;
     char scope[RK_KEY_SIZE_MAX + 1];
+    struct key_set locks;   /* the keys that are skipped */
+    struct rk_buf arranged; /* the entries to write, if the file has locks or TTLs */
     uint64_t total;
+    uint64_t ttls_count;
     uint64_t slashes; /* keys that begin with one */
-    uint64_t emptied; /* entries that have an unknown field instead of a value */
 };
 
 static enum cli_exit bad_file(const struct importing *importing)
@@ -40,36 +34,6 @@ static enum cli_exit bad_file(const struct importing *importing)
     fprintf(importing->cli->err, "raftkv: kv import: %s; nothing was written\n",
             importing->file.reason);
     return CLI_USAGE;
-}
-
-static bool warn_about_field(void *context, const struct rk_json_unused *field)
-{
-    char text[WARNING_SIZE];
-
-    *(bool *)context = true;
-    (void)snprintf(text, sizeof(text), "field \"%.200s\" is ignored", field->path);
-    warning_print(output_text(text));
-    return true;
-}
-
-static void warn_about_entry(struct importing *importing, const struct kv_file_entry *entry)
-{
-    bool has_unused = false;
-    struct rk_buf key;
-
-    rk_json_usage_visit(importing->file.usage, warn_about_field, &has_unused);
-    if (!has_unused || entry->has_value || ++importing->emptied > EMPTIED_SHOWN_MAX) {
-        return;
-    }
-    rk_buf_init(&key, KEY_SHOWN_SIZE_MAX);
-    output_append_safe(&key, entry->key);
-    progress_end(&importing->progress);
-    fprintf(importing->cli->err,
-            "raftkv: warning: entry %llu has no \"value\" field, so key %.*s%s is set to an empty "
-            "value\n",
-            (unsigned long long)importing->file.number, (int)key.size, (const char *)key.data,
-            key.overflowed ? "..." : "");
-    rk_buf_done(&key);
 }
 
 /* Looks at every entry. */
@@ -87,19 +51,79 @@ static enum cli_exit check(struct importing *importing, struct rk_bytes document
         status = kv_file_next(&importing->file, &entry, &has);
         importing->total += status == RK_OK && has ? 1 : 0;
         importing->slashes += status == RK_OK && entry.has_slash ? 1 : 0;
-        if (status == RK_OK && has) {
-            warn_about_entry(importing, &entry);
-        }
+        importing->ttls_count += status == RK_OK && entry.ttl_ms > 0 ? 1 : 0;
     }
     progress_end(&importing->progress);
     importing->file.usage = NULL;
     rk_json_usage_done(&usage);
-    if (importing->emptied > EMPTIED_SHOWN_MAX) {
-        fprintf(importing->cli->err,
-                "raftkv: warning: further keys that are set to an empty value: %llu\n",
-                (unsigned long long)(importing->emptied - EMPTIED_SHOWN_MAX));
-    }
     return status == RK_OK ? CLI_DONE : bad_file(importing);
+}
+
+/* Appends those entries with a TTL, or without, that name no held lock. Returns their number. */
+static uint64_t entries_append(struct importing *importing, struct rk_bytes document, bool has_ttl)
+{
+    struct rk_buf *arranged = &importing->arranged;
+    struct kv_file_entry entry;
+    struct kv_file file;
+    uint64_t count = 0;
+
+    for (bool has = kv_file_begin(&file, document) == RK_OK;
+         has && kv_file_next(&file, &entry, &has) == RK_OK && has;) {
+        if ((entry.ttl_ms > 0) == has_ttl &&
+            key_set_find(&importing->locks, entry.stored_key) == NULL) {
+            rk_buf_append_text(arranged, arranged->size > 1 ? "," : "");
+            rk_buf_append(arranged, entry.text.data, entry.text.size);
+            count++;
+        }
+    }
+    kv_file_done(&file);
+    return count;
+}
+
+/* Returns the entries in the order of the writes. A transaction cannot set a TTL, so those keys come last, one by one. They
+ * are thus never permanent, even if the import is interrupted. */
+static struct rk_bytes entries_arrange(struct importing *importing, struct rk_bytes document)
+{
+    if (importing->ttls_count == 0 && importing->locks.count == 0) {
+        return document;
+    }
+    rk_buf_reset(&importing->arranged);
+    rk_buf_append_byte(&importing->arranged, '[');
+    importing->total = entries_append(importing, document, false);
+    importing->ttls_count = entries_append(importing, document, true);
+    importing->total += importing->ttls_count;
+    rk_buf_append_byte(&importing->arranged, ']');
+    return rk_buf_bytes(&importing->arranged);
+}
+
+/* Opens the entries to write as importing->file, and prepares their undo. Returns false if the live keys cannot be read. */
+static bool writes_prepare(struct importing *importing, struct rk_bytes document)
+{
+    /* Each lock that a survey finds changes the entries, and so their positions in the undo. */
+    for (uint32_t known = UINT32_MAX; known != importing->locks.count;) {
+        known = importing->locks.count;
+        kv_file_done(&importing->file);
+        undo_log_done(&importing->undo);
+        importing->undo = (struct undo_log){.total = 0};
+        if (kv_file_begin(&importing->file, entries_arrange(importing, document)) != RK_OK ||
+            importing->total == 0) {
+            break;
+        }
+        import_undo_scope(&importing->file, importing->scope);
+        undo_log_init(&importing->undo, importing->cli, importing->args, importing->scope,
+                      importing->total);
+        if (!import_undo_survey(&importing->file, &importing->undo, &importing->locks)) {
+            return false;
+        }
+    }
+    for (uint32_t i = 0; i < importing->locks.count; i++) {
+        key_report(importing->cli, importing->locks.items[i].record.key,
+                   "skipped: a session holds its lock");
+    }
+    if (importing->total > 0) {
+        undo_log_warn(&importing->undo);
+    }
+    return true;
 }
 
 /* A violation in a later transaction would leave the earlier ones written. A small file is checked too, because the
@@ -140,7 +164,8 @@ static enum cli_exit batch_write(struct importing *importing)
         return bad_file(importing);
     }
     struct call call = call_begin(importing->cli, "PUT", "/v1/txn", NULL);
-    const bool is_sent = !batch->is_greedy || batch->ops_count == importing->total;
+    const bool is_sent =
+        !batch->is_greedy || batch->ops_count == importing->total - importing->ttls_count;
     call.is_paced = true;
     call.request.body = kv_batch_finish(batch);
     if (is_sent && undo_log_send(&importing->undo, &call, batch->ops_count)) {
@@ -160,6 +185,29 @@ static enum cli_exit batch_write(struct importing *importing)
     return call_end(&call, result);
 }
 
+static enum cli_exit ttl_write(struct importing *importing)
+{
+    struct kv_file_entry entry;
+    bool has = false;
+
+    if (kv_file_next(&importing->file, &entry, &has) != RK_OK) {
+        return bad_file(importing);
+    }
+    struct call call = call_begin(importing->cli, "PUT", "/v1/kv/", NULL);
+    rk_percent_encode(entry.stored_key, "/", &call.url);
+    url_number(&call.url, "flags", entry.flags);
+    url_number(&call.url, "ttl", entry.ttl_ms);
+    rk_buf_append_text(&call.url, "ms");
+    call.is_paced = true;
+    call.request.body = entry.value;
+    if (!undo_log_send(&importing->undo, &call, 1)) {
+        progress_end(&importing->progress);
+        return call_end(&call, call_refused(&call));
+    }
+    progress_show(&importing->progress, importing->undo.written);
+    return call_end(&call, CLI_DONE);
+}
+
 static enum cli_exit write_all(struct importing *importing)
 {
     const struct cli *cli = importing->cli;
@@ -168,7 +216,8 @@ static enum cli_exit write_all(struct importing *importing)
 
     progress_begin(&importing->progress, cli->err, "importing", "keys", undo->total);
     while (result == CLI_DONE && undo->written < undo->total && !undo_log_is_interrupted(undo)) {
-        result = batch_write(importing);
+        result = undo->written < undo->total - importing->ttls_count ? batch_write(importing)
+                                                                     : ttl_write(importing);
     }
     progress_end(&importing->progress);
     if (result != CLI_DONE && !undo_log_is_interrupted(undo)) {
@@ -196,14 +245,10 @@ static enum cli_exit import_run(struct importing *importing, struct rk_bytes doc
         fprintf(cli->err, "raftkv: kv import: keys whose leading slash was removed: %llu\n",
                 (unsigned long long)importing->slashes);
     }
-    if (kv_file_begin(&importing->file, document) == RK_OK && importing->total > 0) {
-        import_undo_scope(&importing->file, importing->scope);
-        undo_log_init(&importing->undo, cli, importing->args, importing->scope, importing->total);
-        import_undo_survey(&importing->file, &importing->undo);
-        undo_log_warn(&importing->undo);
-    }
-    if (is_dry_run) {
-        result = dry_run_import(cli, importing->args, document);
+    if (!writes_prepare(importing, document)) {
+        result = cli_fail(cli, CLI_REFUSED, "cannot check the keys for locks; nothing was written");
+    } else if (is_dry_run) {
+        result = dry_run_import(cli, importing->args, importing->file.document);
     } else if (importing->total > 0) {
         result = write_all(importing);
     }
@@ -219,6 +264,7 @@ enum cli_exit cmd_kv_import(struct cli *cli, const struct args *args)
     enum cli_exit result = CLI_USAGE;
 
     rk_buf_init(&document, FILE_SIZE_MAX);
+    rk_buf_init(&importing.arranged, FILE_SIZE_MAX);
     kv_batch_init(&importing.batch, RK_TXN_OPS_MAX);
     importing.batch.is_greedy = true;
     if (input_read(cli, "kv import", args->words_count > 2 ? args->words[2] : "-", &document) ==
@@ -226,8 +272,15 @@ enum cli_exit cmd_kv_import(struct cli *cli, const struct args *args)
         result = import_run(&importing, rk_buf_bytes(&document));
     }
     if (result == CLI_DONE && args->json && !args_has(args, ARGS_DRY_RUN)) {
-        fprintf(cli->out, "{\"Keys\":%llu}\n", (unsigned long long)importing.total);
+        fprintf(cli->out, "{\"Keys\":%llu", (unsigned long long)importing.total);
+        if (importing.locks.count > 0) {
+            fprintf(cli->out, ",\"Skipped\":%u", importing.locks.count);
+        }
+        fputs("}\n", cli->out);
     }
+    result = result == CLI_DONE && importing.locks.count > 0 ? CLI_INCOMPLETE : result;
+    key_set_done(&importing.locks);
+    rk_buf_done(&importing.arranged);
     kv_batch_done(&importing.batch);
     rk_buf_done(&document);
     return result;

@@ -37,7 +37,8 @@ void import_undo_scope(struct kv_file *file, char ret[static RK_KEY_SIZE_MAX + 1
 }
 
 /* The response has one result for each of the next entries. Returns how many it could compare. */
-static uint32_t results_compare(struct kv_file *file, struct rk_bytes body, struct undo_log *log)
+static uint32_t results_compare(struct kv_file *file, struct rk_bytes body, struct undo_log *log,
+                                struct key_set *locks)
 {
     struct rk_json_value value;
     struct rk_json_value member;
@@ -64,6 +65,13 @@ static uint32_t results_compare(struct kv_file *file, struct rk_bytes body, stru
             kv_file_next(file, &entry, &has) != RK_OK || !has) {
             break;
         }
+        if (live.is_locked &&
+            !key_set_add(locks, &(struct key_record){.key = entry.stored_key}, "")) {
+            break;
+        }
+        if (log->lacks_changes) {
+            continue;
+        }
         if (live.modify_index != 0 && live.flags == entry.flags &&
             rk_bytes_equal(live.value, entry.value)) {
             undo_log_cancel(log, entry.stored_key);
@@ -75,8 +83,10 @@ static uint32_t results_compare(struct kv_file *file, struct rk_bytes body, stru
     return count;
 }
 
-/* Reads by name, because the common folder may be far larger than the file. Returns false if the survey cannot go on. */
-static bool batch_compare(struct kv_file *file, struct kv_batch *batch, struct undo_log *log)
+/* Reads by name, because the common folder may be far larger than the file. Returns false, with the cause on
+ * cli->err, if the survey cannot go on. */
+static bool batch_compare(struct kv_file *file, struct kv_batch *batch, struct undo_log *log,
+                          struct key_set *locks)
 {
     const struct kv_file_position start = kv_file_tell(file);
     struct call call = call_begin(log->cli, "PUT", "/v1/txn", NULL);
@@ -87,12 +97,20 @@ static bool batch_compare(struct kv_file *file, struct kv_batch *batch, struct u
     call.request.is_repeatable = true;
     call.request.body = kv_batch_finish(batch);
     if (goes_on && call_send(&call)) {
-        goes_on = results_compare(file, rk_buf_bytes(&call.response.body), log) == batch->ops_count;
+        goes_on = results_compare(file, rk_buf_bytes(&call.response.body), log, locks) ==
+                  batch->ops_count;
+        if (!goes_on) {
+            cli_note(log->cli, "the response is not a list of entries");
+        }
     } else {
         /* A 409 may mean that the values are too large for one response. */
         batch->ops_max = batch->ops_count / 2;
         goes_on = batch->ops_max > 0 && (call.response.status == HTTP_STATUS_CONFLICT ||
                                          call.response.status == HTTP_STATUS_CONTENT_TOO_LARGE);
+        if (!goes_on) {
+            call.response.outcome = CLIENT_OUTCOME_NONE; /* the request was a read */
+            (void)call_refused(&call);
+        }
     }
     kv_batch_reset(batch);
     call_done(&call);
@@ -111,37 +129,42 @@ static bool scope_is_empty(const struct undo_log *log)
 }
 
 /* Takes as many entries as batch_compare(), so that a warning estimates the same size. */
-static bool batch_expect(struct kv_file *file, struct undo_log *log)
+static void batch_expect(struct kv_file *file, struct undo_log *log)
 {
     struct kv_file_entry entry;
-    bool has = false;
+    bool has = true;
 
-    for (uint32_t i = 0; i < KV_BATCH_OPS_MAX && file->number < log->total; i++) {
-        if (kv_file_next(file, &entry, &has) != RK_OK || !has) {
-            return false;
-        }
+    for (uint32_t i = 0; i < KV_BATCH_OPS_MAX && kv_file_next(file, &entry, &has) == RK_OK && has;
+         i++) {
         undo_log_expect(log, entry.stored_key, file->number - 1, 0);
     }
-    return true;
 }
 
-void import_undo_survey(struct kv_file *file, struct undo_log *log)
+bool import_undo_survey(struct kv_file *file, struct undo_log *log, struct key_set *locks)
 {
     /* Most large imports fill a new folder, and one request then replaces the reading of every key. */
     const bool is_all_new = log->total > KV_BATCH_OPS_MAX && scope_is_empty(log);
     const struct kv_file_position start = kv_file_tell(file);
     struct progress progress;
     struct kv_batch batch;
+    bool is_read = true;
 
     kv_batch_init(&batch, KV_BATCH_OPS_MAX);
     progress_begin(&progress, log->cli->err, "comparing", "keys", log->total);
-    while (file->number < log->total && !log->lacks_changes) {
-        log->lacks_changes =
-            !undo_log_fits(log) ||
-            !(is_all_new ? batch_expect(file, log) : batch_compare(file, &batch, log));
+    while (is_read && file->number < log->total) {
+        log->lacks_changes |= !undo_log_fits(log);
+        if (!is_all_new) {
+            is_read = batch_compare(file, &batch, log, locks);
+        } else if (!log->lacks_changes) {
+            batch_expect(file, log);
+        } else {
+            break;
+        }
         progress_show(&progress, file->number);
     }
     progress_end(&progress);
     kv_batch_done(&batch);
     kv_file_seek(file, start);
+    key_set_sort(locks);
+    return is_read;
 }

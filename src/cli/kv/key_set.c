@@ -38,6 +38,21 @@ bool key_folder_init(struct key_folder *folder, const struct cli *cli, const cha
     return true;
 }
 
+bool key_name_check(const struct cli *cli, const char *typed)
+{
+    const char *slash = strchr(typed, '/');
+    const bool is_url = slash != NULL && slash > typed &&
+                        (strncmp(slash - 1, "://", 3) == 0 || strncmp(slash, "/v1/kv/", 7) == 0);
+
+    if (is_url) {
+        key_report(cli, rk_bytes_of(typed),
+                   "a URL cannot name keys; choose the cluster with --addr, or copy between "
+                   "clusters with `raftkv kv export FOLDER/ --addr FROM | raftkv kv import --addr "
+                   "TO`; if this is the name of a key, put a slash before it");
+    }
+    return !is_url;
+}
+
 void key_set_done(struct key_set *set)
 {
     for (uint32_t i = 0; i < set->count; i++) {

@@ -37,6 +37,9 @@ struct key_folder {
 /* See key_folder_prefix(). Returns false, with the cause on cli->err, if no key can have this prefix. */
 bool key_folder_init(struct key_folder *folder, const struct cli *cli, const char *prefix);
 
+/* Returns false, with the cause on cli->err, if a user typed a URL in place of a key or folder. */
+bool key_name_check(const struct cli *cli, const char *typed);
+
 void key_set_done(struct key_set *set);
 
 /* Adds a copy of the record. Returns false if the set would exceed KEY_SET_SIZE_MAX. */

@@ -120,16 +120,17 @@ static enum cli_exit listing_read(struct reading *reading, const struct args *ar
 /* ---- from a backup ---- */
 
 static enum rk_status on_backup_key(void *context, struct rk_bytes key, struct rk_bytes value,
-                                    uint64_t flags)
+                                    uint64_t flags, uint64_t ttl_ms)
 {
-    const struct key_record record = {.key = key, .value = value, .flags = flags};
+    const struct key_record record = {
+        .key = key, .value = value, .flags = flags, .ttl_ms = ttl_ms, .has_ttl = ttl_ms > 0};
 
     return deliver(context, &record) ? RK_OK : RK_IO;
 }
 
 static enum rk_status on_consul_key(void *context, const struct consul_key *key)
 {
-    return on_backup_key(context, key->key, key->value, key->flags);
+    return on_backup_key(context, key->key, key->value, key->flags, 0);
 }
 
 static enum cli_exit snapshot_read(struct reading *reading, const char *path)

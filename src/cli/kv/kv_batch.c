@@ -86,8 +86,9 @@ enum rk_status kv_batch_fill(struct kv_batch *batch, struct kv_file *file, const
         if (strcmp(verb, "set") != 0) {
             entry.value.size = 0;
             entry.flags = 0;
+            entry.ttl_ms = 0;
         }
-        if (!has || kv_batch_is_full(batch, &entry)) {
+        if (!has || entry.ttl_ms > 0 || kv_batch_is_full(batch, &entry)) {
             kv_file_seek(file, before);
             return RK_OK;
         }

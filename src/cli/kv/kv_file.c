@@ -6,6 +6,7 @@
 #include "base/limits.h"
 #include "base/text/json_usage.h"
 #include "base/text/parse.h"
+#include "statemachine/command.h"
 
 enum {
     ELEMENT_SIZE_MAX = 2 << 20,
@@ -157,15 +158,58 @@ static enum rk_status value_take(struct kv_file *file, const struct rk_json_valu
     return RK_OK;
 }
 
+bool kv_ttl_read(const struct rk_json_value *value, uint64_t *ret_ms)
+{
+    enum { TTL_SIZE_MAX = 64, NS_PER_MS = 1000 * 1000 };
+    struct rk_buf text;
+    int64_t ttl_ns = 0;
+
+    rk_buf_init(&text, TTL_SIZE_MAX);
+    bool is_valid = value->kind == RK_JSON_NULL || rk_json_read_text(value, &text) == RK_OK;
+    if (is_valid && text.size > 0) {
+        rk_buf_append_byte(&text, '\0');
+        is_valid = !text.overflowed && strlen((const char *)text.data) + 1 == text.size &&
+                   rk_parse_duration((const char *)text.data, &ttl_ns) == RK_OK && ttl_ns >= 0;
+    }
+    rk_buf_done(&text);
+    *ret_ms = ((uint64_t)ttl_ns + NS_PER_MS - 1) / NS_PER_MS;
+    return is_valid;
+}
+
+static enum rk_status ttl_take(struct kv_file *file, const struct rk_json_value *value,
+                               struct kv_file_entry *ret)
+{
+    if (!kv_ttl_read(value, &ret->ttl_ms) || ret->ttl_ms > SM_KEY_TTL_MS_MAX) {
+        return fault(file, value->text.data, "ttl",
+                     "is not a duration such as \"30s\", of at most ten years");
+    }
+    /* Only a URL can give a key a TTL, and it cannot name such a key. */
+    return ret->ttl_ms > 0 && ret->stored_key.data[0] == '/'
+               ? fault(file, value->text.data, "ttl", "needs a key without a leading slash")
+               : RK_OK;
+}
+
+static bool unknown_field_report(void *context, const struct rk_json_unused *field)
+{
+    (void)fault(context, field->value.text.data, field->path,
+                "is an unknown field; an entry has key, value, flags and ttl");
+    return false;
+}
+
 static enum rk_status members_take(struct kv_file *file, const struct rk_json_value *object,
                                    struct kv_file_entry *ret)
 {
-    enum { KEY, KEY_BYTES, VALUE, FLAGS, COUNT };
-    static const char *const names[COUNT] = {"key", "keybytes", "value", "flags"};
+    /* The last two are read-only fields of a listing, which can be imported too. */
+    enum { KEY, KEY_BYTES, VALUE, FLAGS, TTL, LOCK_INDEX, SESSION, COUNT };
+    static const char *const names[COUNT] = {"key", "keybytes",  "value",  "flags",
+                                             "ttl", "lockindex", "session"};
     struct rk_json_value values[COUNT];
 
     rk_json_pick(object, names, COUNT, values);
-    ret->has_value = rk_json_is_given(&values[VALUE]);
+    if (rk_json_has_unused(object)) {
+        rk_json_usage_visit(file->usage, unknown_field_report, file);
+        return RK_INVALID;
+    }
     const bool is_bytes = values[KEY_BYTES].kind != RK_JSON_NULL;
     if (!is_bytes && !rk_json_is_given(&values[KEY])) {
         return fault(file, object->text.data, "key", "is missing");
@@ -175,8 +219,9 @@ static enum rk_status members_take(struct kv_file *file, const struct rk_json_va
         return fault(file, values[FLAGS].text.data, "flags",
                      "is not a whole number from 0 to 2^64-1");
     }
-    const enum rk_status status = is_bytes ? key_bytes_take(file, &values[KEY_BYTES], ret)
-                                           : key_take(file, &values[KEY], ret);
+    enum rk_status status = is_bytes ? key_bytes_take(file, &values[KEY_BYTES], ret)
+                                     : key_take(file, &values[KEY], ret);
+    status = status == RK_OK ? ttl_take(file, &values[TTL], ret) : status;
     return status == RK_OK ? value_take(file, &values[VALUE], ret) : status;
 }
 
@@ -204,6 +249,7 @@ enum rk_status kv_file_next(struct kv_file *file, struct kv_file_entry *ret, boo
     if (element.kind != RK_JSON_OBJECT) {
         return fault(file, element.text.data, "", "not an object with key, flags and value");
     }
+    ret->text = element.text;
     if (file->usage != NULL) {
         rk_json_usage_begin(file->usage, &element);
     }

@@ -1,6 +1,6 @@
 /* kv_file.h -- parses the format of `consul kv export`: a JSON array of {"key", "flags", "value"} with
  * base64 values. A key that is not UTF-8 or starts with a slash is given in base64 as "keybytes", which
- * takes precedence over "key".
+ * takes precedence over "key". A key with a TTL also has "ttl", which Consul ignores.
  *
  * Thread: the main one. Memory: an entry's key and value are valid until the next call. */
 #ifndef RK_CLI_KV_KV_FILE_H
@@ -21,18 +21,20 @@ struct kv_file_entry {
     uint32_t key_size;          /* decoded size */
     bool is_bytes;              /* `key` is in base64 */
     bool has_slash;             /* has a leading slash, which the node strips */
-    bool has_value;             /* the entry has a "value" field, which may be null */
     struct rk_bytes stored_key; /* decoded, as the node stores it */
     struct rk_bytes value;
     uint64_t flags;
+    uint64_t ttl_ms;      /* 0 for a permanent key */
+    struct rk_bytes text; /* the whole JSON object */
 };
 
 /* An iterator over the entries of a document. */
 struct kv_file {
     struct rk_bytes document;
     struct rk_json_walk walk;
-    struct rk_json_usage *usage; /* may be set after kv_file_begin(): tracks the current entry */
-    uint64_t number;             /* position of the current entry, starting at 1 */
+    struct rk_json_usage
+        *usage;      /* may be set after kv_file_begin(): unknown fields are then errors */
+    uint64_t number; /* position of the current entry, starting at 1 */
     char reason[KV_FILE_REASON_SIZE]; /* error message: "line 3, entry 2: ..." */
     struct rk_buf text;
     struct rk_buf value;
@@ -48,6 +50,9 @@ void kv_file_done(struct kv_file *file);
 /* Reads the next entry, or clears *ret_has at the end. Errors: RK_INVALID (see file->reason). */
 RK_MUST_USE enum rk_status kv_file_next(struct kv_file *file, struct kv_file_entry *ret,
                                         bool *ret_has);
+
+/* Reads the TTL of an entry or of a listed key. It is 0 if it is missing or empty. Returns false if it is not a duration. */
+bool kv_ttl_read(const struct rk_json_value *value, uint64_t *ret_ms);
 
 /* A place between two entries, from which they can be read again. */
 struct kv_file_position {

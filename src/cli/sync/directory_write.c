@@ -23,7 +23,8 @@ static const char *contents_write(int fd, struct rk_bytes value)
 }
 
 /* A rename, unlike a write in place, cannot change a file elsewhere through a hard link. */
-static const char *file_replace(int directory, const char *name, struct rk_bytes value)
+static const char *file_replace(int directory, const char *name, struct rk_bytes value,
+                                bool is_secret)
 {
     char temporary[64];
     struct stat old;
@@ -33,13 +34,14 @@ static const char *file_replace(int directory, const char *name, struct rk_bytes
         return S_ISLNK(old.st_mode) ? is_link : "the path exists and is not a regular file";
     }
     (void)snprintf(temporary, sizeof(temporary), ".raftkv-export-%ld", (long)getpid());
-    const int fd =
-        openat(directory, temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, exists ? 0600 : 0666);
+    const int fd = openat(directory, temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC,
+                          exists || is_secret ? 0600 : 0666);
     if (fd < 0) {
         return strerror(errno);
     }
-    const char *fault =
-        exists && fchmod(fd, old.st_mode & 0777) != 0 ? strerror(errno) : contents_write(fd, value);
+    const char *fault = exists && fchmod(fd, old.st_mode & (is_secret ? 0700 : 0777)) != 0
+                            ? strerror(errno)
+                            : contents_write(fd, value);
     if (close(fd) != 0 && fault == NULL) {
         fault = strerror(errno);
     }
@@ -74,7 +76,7 @@ static const char *directory_enter(int *directory, const char *name)
 
 /* key_file_name_fault() has accepted the key, so no component is empty or starts with a dot. */
 static const char *key_write(int root, const struct key_folder *folder,
-                             const struct key_record *record)
+                             const struct key_record *record, bool is_secret)
 {
     char path[RK_KEY_SIZE_MAX + 1];
     char *name = path + folder->size;
@@ -93,7 +95,7 @@ static const char *key_write(int root, const struct key_folder *folder,
         name = slash + 1;
     }
     if (fault == NULL) {
-        fault = file_replace(directory, name, record->value);
+        fault = file_replace(directory, name, record->value, is_secret);
     }
     (void)close(directory);
     return fault;
@@ -107,7 +109,7 @@ struct tally {
 };
 
 static struct tally keys_write(const struct cli *cli, int root, const struct key_folder *folder,
-                               const struct key_set *keys)
+                               const struct key_set *keys, const struct secrets *secrets)
 {
     struct tally tally = {.written = 0};
     char reason[256];
@@ -121,9 +123,13 @@ static struct tally keys_write(const struct cli *cli, int root, const struct key
         if (fault == NULL && key_set_has_directory(keys, folder, record->key)) {
             fault = "other keys need a directory with this name";
         }
+        if (fault == NULL && record->has_ttl) {
+            fault = "it has a TTL, which only an export as JSON records";
+        }
+        const bool is_secret = secrets_hide(secrets, record->key);
         if (fault != NULL) {
             tally.skipped++;
-        } else if ((fault = key_write(root, folder, record)) != NULL) {
+        } else if ((fault = key_write(root, folder, record, is_secret)) != NULL) {
             tally.failed++;
         } else {
             tally.written++;
@@ -137,7 +143,8 @@ static struct tally keys_write(const struct cli *cli, int root, const struct key
 }
 
 enum cli_exit directory_write(const struct cli *cli, const struct args *args,
-                              const struct key_folder *folder, const struct key_set *keys)
+                              const struct key_folder *folder, const struct key_set *keys,
+                              const struct secrets *secrets)
 {
     const int root = mkdir(args->dir, 0777) == 0 || errno == EEXIST
                          ? open(args->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
@@ -147,7 +154,7 @@ enum cli_exit directory_write(const struct cli *cli, const struct args *args,
         key_report(cli, rk_bytes_of(args->dir), strerror(errno));
         return CLI_REFUSED;
     }
-    const struct tally tally = keys_write(cli, root, folder, keys);
+    const struct tally tally = keys_write(cli, root, folder, keys, secrets);
     (void)close(root);
     if (tally.with_flags > 0) {
         cli_note(cli, "keys whose flags are not stored in the files: %u", tally.with_flags);

@@ -8,10 +8,12 @@
 #include "cli/kv/key_set.h"
 
 /* Writes one file for each key of the sorted set into args->dir, which is created if necessary. Each file is
- * replaced atomically. No symbolic link below the directory is followed, and no file is removed.
+ * replaced atomically, and that of a secret key is private to its owner. No symbolic link below the directory is
+ * followed, and no file is removed.
  * Returns CLI_INCOMPLETE if a key cannot be a file, and CLI_REFUSED if a file cannot be written. Both are
  * reported on cli->err, and the other keys are still written. */
 enum cli_exit directory_write(const struct cli *cli, const struct args *args,
-                              const struct key_folder *folder, const struct key_set *keys);
+                              const struct key_folder *folder, const struct key_set *keys,
+                              const struct secrets *secrets);
 
 #endif
