@@ -3,12 +3,13 @@
 
 #include "base/net/http_status.h"
 #include "cli/confirm.h"
+#include "cli/history/batch_series.h"
 #include "cli/history/cmd_kv_diff.h"
 #include "cli/history/history_call.h"
 #include "cli/history/log_cells.h"
 #include "cli/history/revert_batches.h"
+#include "cli/history/undo_command.h"
 #include "cli/output.h"
-#include "cli/preview/key_plan.h"
 #include "cli/reply.h"
 #include "cli/schema/precheck.h"
 
@@ -240,18 +241,7 @@ static bool apps_check(struct revert *revert)
     struct key_plan plan;
 
     key_plan_init(&plan, revert->call.key, revert->call.is_recursive);
-    for (size_t i = 0; i < json_array_size(revert->changes); i++) {
-        const json_t *change = json_array_get(revert->changes, i);
-        const enum action action = action_of(change);
-        struct rk_buf key;
-        history_key_take(change, &key);
-        if (action != ACTION_SKIP) {
-            key_plan_add(&plan, (struct key_change){.key = rk_buf_bytes(&key),
-                                                    .at_index = revert->to_index,
-                                                    .is_deletion = action == ACTION_DELETE});
-        }
-        rk_buf_done(&key);
-    }
+    undo_changes_add(&plan, revert->changes, revert->to_index);
     const bool may_go_on = key_plan_check(&plan, revert->args, &revert->preview);
     key_plan_done(&plan);
     return may_go_on;
@@ -262,10 +252,11 @@ static bool plan_apply(struct revert *revert)
     struct history_call *call = &revert->call;
 
     if (revert->has_pages) {
-        return revert_batches_apply(call, &revert->progress);
+        return revert_batches_apply(call, revert->args, &revert->preview, &revert->progress);
     }
     revert_url_begin(revert);
     url_number(&call->http.url, "cas", revert->progress.guard);
+    key_plan_confirm(&call->http.url, revert->args, NULL);
     if (history_call_send(call, "PUT")) {
         revert->progress.changed = reply_take_number(call->http.json, "Changed");
         revert->progress.index = reply_take_number(call->http.json, "Index");
@@ -273,7 +264,7 @@ static bool plan_apply(struct revert *revert)
     }
     const bool is_too_large = call->http.response.status == HTTP_STATUS_CONTENT_TOO_LARGE;
     if (is_too_large && allows_batches(revert)) {
-        return revert_batches_apply(call, &revert->progress);
+        return revert_batches_apply(call, revert->args, &revert->preview, &revert->progress);
     }
     (void)history_call_refused(call);
     if (is_too_large && call->is_recursive) {
@@ -290,7 +281,7 @@ static void result_print(const struct revert *revert, bool is_applied)
     if (revert->args->json) {
         fprintf(out, "{\"To\":%s,\"Changes\":", revert->progress.to.text);
         (void)json_dumpf(revert->changes, out, JSON_COMPACT);
-        if (args_has(revert->args, ARGS_DRY_RUN, ARGS_STRICT)) {
+        if (args_has(revert->args, ARGS_DRY_RUN, ARGS_STRICT) || revert->preview.broken_count > 0) {
             preview_print_json(&revert->preview, true);
         }
         fprintf(out, ",\"Applied\":%s,\"Changed\":%llu,\"Index\":%llu}\n",
@@ -318,6 +309,43 @@ static uint64_t last_change_read(struct history_call *call)
     return is_recorded ? reply_take_number(version, "Index") : 0;
 }
 
+/* Undoing only the last batch of a change would leave a state that nobody intended. */
+static bool last_change_is_whole(const struct revert *revert)
+{
+    const struct cli *cli = revert->call.http.cli;
+    const uint64_t start = batch_series_start(cli, revert->call.key, revert->last_change);
+    struct undo_command last = {.key = revert->call.key,
+                                .is_folder = true,
+                                .to_index = revert->to_index,
+                                .needs_batches = revert->has_pages,
+                                .addr = revert->args->addr};
+    struct undo_command all = last;
+
+    if (start == 0 || start > revert->to_index) {
+        return start != 0;
+    }
+    all.to_index = start - 1;
+    all.needs_batches = true;
+    /* Earlier transactions may have changed no value, such as the one in which a sync adopts hotfixes. */
+    const uint32_t count = undo_command_count(cli, &all);
+    if (count == revert->progress.planned) {
+        return true;
+    }
+    (void)undo_command_count(cli, &last);
+    cli_note(cli, "the last change may be one of several batches, which have the same author and "
+                  "message; nothing was written");
+    if (count > 0) {
+        fputs("raftkv: to undo all of them, run: ", cli->err);
+        undo_command_print(&all, cli->err);
+    } else {
+        cli_note(cli, "cannot plan a revert to index %llu, before the first of them",
+                 (unsigned long long)all.to_index);
+    }
+    fputs("raftkv: to undo only the last one, run: ", cli->err);
+    undo_command_print(&last, cli->err);
+    return false;
+}
+
 /* Without --to, plans a revert to the index before the newest version. */
 static bool undo_plan_read(struct revert *revert)
 {
@@ -341,7 +369,7 @@ static bool undo_plan_read(struct revert *revert)
                                  "delete it; use `raftkv kv rename` instead");
         return false;
     }
-    if (!plan_read(revert)) {
+    if (!plan_read(revert) || (call->is_recursive && !last_change_is_whole(revert))) {
         return false;
     }
     /* The plan would also undo a write that came after the lookup. Its guard rejects only later ones. */
@@ -415,7 +443,8 @@ static enum cli_exit revert_run(struct revert *revert)
     /* An atomic revert needs no precheck, because the server rejects it as a whole. */
     if ((revert->progress.planned == 0 && !idle_plan_explain(revert)) ||
         (args_has(args, ARGS_DRY_RUN, ARGS_BATCHES) && !plan_is_valid(revert)) ||
-        (args_has(args, ARGS_DRY_RUN, ARGS_STRICT) && !apps_check(revert))) {
+        ((args_has(args, ARGS_DRY_RUN) || !args_has(args, ARGS_NO_STRICT)) &&
+         !apps_check(revert))) {
         result_print(revert, false);
         return CLI_REFUSED;
     }
@@ -443,6 +472,11 @@ enum cli_exit cmd_kv_revert(struct cli *cli, const struct args *args)
     }
     if (!history_call_init(&revert.call, cli, &resolved)) {
         return CLI_USAGE;
+    }
+    if (revert.call.key[0] == '\0' && !args_has(args, ARGS_ALL, ARGS_DRY_RUN)) {
+        cli_note(cli, "the revert changes and deletes keys throughout the store; to confirm that, "
+                      "pass --all");
+        return call_end(&revert.call.http, CLI_USAGE);
     }
     revert.changes = json_array();
     preview_init(&revert.preview, cli);

@@ -16,6 +16,8 @@ enum {
 
 struct batches {
     struct history_call *call;
+    const struct args *args;
+    const struct preview *preview;
     struct revert_progress *progress;
     /* The Restore fields of the changes that add no data, and of those that do. Writing them in this order keeps the
      * state below max-state-size if the result is below it. */
@@ -121,6 +123,7 @@ static bool batch_send(struct batches *batches, struct rk_bytes body)
     for (;;) {
         history_call_url(call, REVERT_PATH);
         url_number(&call->http.url, "cas", batches->progress->guard);
+        key_plan_confirm(&call->http.url, batches->args, batches->preview);
         call->http.request.body = body;
         if (history_call_send(call, "PUT")) {
             batches->is_in_doubt = false;
@@ -247,9 +250,12 @@ static void failure_report(struct batches *batches)
     remedy_report(batches);
 }
 
-bool revert_batches_apply(struct history_call *call, struct revert_progress *progress)
+bool revert_batches_apply(struct history_call *call, const struct args *args,
+                          const struct preview *preview, struct revert_progress *progress)
 {
     struct batches batches = {.call = call,
+                              .args = args,
+                              .preview = preview,
                               .progress = progress,
                               .shrinking = json_array(),
                               .growing = json_array(),

@@ -9,6 +9,7 @@
 #define RK_CLI_HISTORY_REVERT_BATCHES_H
 
 #include "cli/history/history_call.h"
+#include "cli/preview/key_plan.h"
 
 #define REVERT_PATH "/v1/history/revert/"
 
@@ -25,6 +26,8 @@ struct revert_progress {
 
 /* Returns whether it reached the end of the plan. Keys that were written in the meantime are skipped, named on
  * cli->err, and not counted in `changed`. */
-RK_MUST_USE bool revert_batches_apply(struct history_call *call, struct revert_progress *progress);
+RK_MUST_USE bool revert_batches_apply(struct history_call *call, const struct args *args,
+                                      const struct preview *preview,
+                                      struct revert_progress *progress);
 
 #endif

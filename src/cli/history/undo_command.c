@@ -4,11 +4,9 @@
 
 #include "cli/history/revert_batches.h"
 
-bool undo_command_plan(struct call *call, struct undo_command *undo,
-                       void (*visit)(void *context, struct rk_bytes key, bool is_skipped),
-                       void *context)
+static bool pages_read(struct call *call, struct undo_command *undo, struct key_plan *plan,
+                       undo_visit *visit, void *context)
 {
-    call->is_paced = true;
     do {
         call_next(call, "GET", REVERT_PATH, undo->key);
         url_number(&call->url, "to", undo->to_index);
@@ -27,10 +25,39 @@ bool undo_command_plan(struct call *call, struct undo_command *undo,
             visit(context, rk_buf_bytes(&key), strcmp(reply_text(change, "Action"), "skip") == 0);
             rk_buf_done(&key);
         }
+        undo_changes_add(plan, changes, undo->to_index);
         call_cursor_take(call);
         undo->needs_batches |= call->cursor.size > 0;
     } while (call->cursor.size > 0);
     return true;
+}
+
+void undo_changes_add(struct key_plan *plan, const json_t *changes, uint64_t to_index)
+{
+    for (size_t i = 0; i < json_array_size(changes); i++) {
+        const char *action = reply_text(json_array_get(changes, i), "Action");
+        struct rk_buf key;
+        history_key_take(json_array_get(changes, i), &key);
+        if (strcmp(action, "skip") != 0) {
+            key_plan_add(plan, (struct key_change){.key = rk_buf_bytes(&key),
+                                                   .at_index = to_index,
+                                                   .is_deletion = strcmp(action, "delete") == 0});
+        }
+        rk_buf_done(&key);
+    }
+}
+
+bool undo_command_plan(struct call *call, struct undo_command *undo, undo_visit *visit,
+                       void *context)
+{
+    struct key_plan plan;
+
+    call->is_paced = true;
+    key_plan_init(&plan, undo->key, undo->is_folder);
+    const bool is_read = pages_read(call, undo, &plan, visit, context);
+    undo->breaks_app = is_read && key_plan_breaks_app(&plan, call->cli);
+    key_plan_done(&plan);
+    return is_read;
 }
 
 static void change_count(void *context, struct rk_bytes key, bool is_skipped)
@@ -70,6 +97,8 @@ void undo_command_print(const struct undo_command *undo, FILE *file)
     fprintf(file, "%s --to %llu%s", undo->is_folder ? " --recurse" : "",
             (unsigned long long)undo->to_index,
             undo->is_folder && undo->needs_batches ? " --batches" : "");
+    fputs(*undo->key == '\0' ? " --all" : "", file);
+    fputs(undo->breaks_app ? " --no-strict" : "", file);
     if (undo->addr != NULL) {
         fputs(" --addr", file);
         word_print("", undo->addr, file);

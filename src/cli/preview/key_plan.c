@@ -232,12 +232,19 @@ static bool limits_check(const struct inquiry *it)
     return fits;
 }
 
-/* A write goes on without the check, but --strict and --dry-run fail. */
+static bool is_strict(const struct args *args)
+{
+    return command_accepts(command_find(args->words), ARGS_STRICT) &&
+           !args_has(args, ARGS_NO_STRICT);
+}
+
 static bool failure_report(struct inquiry *it, const struct args *args)
 {
     const struct cli *cli = it->call.cli;
     struct client_response *response = &it->call.response;
-    const bool may_go_on = !args_has(args, ARGS_STRICT, ARGS_DRY_RUN);
+    /* The server checks a single write itself, but it could reject a batch after earlier ones. */
+    const bool may_go_on = !args_has(args, ARGS_STRICT, ARGS_DRY_RUN) &&
+                           !(is_strict(args) && args_has(args, ARGS_BATCHES));
     const char *cause = "";
 
     if (response->status == HTTP_STATUS_CONTENT_TOO_LARGE) {
@@ -246,7 +253,9 @@ static bool failure_report(struct inquiry *it, const struct args *args)
         response->outcome = CLIENT_OUTCOME_NONE; /* the client treats every POST as a write */
         (void)call_refused(&it->call);
     }
-    cli_note(cli, "%sthe effect on apps was not checked%s", may_go_on ? "warning: " : "", cause);
+    cli_note(cli, "%sthe effect on apps was not checked%s%s", may_go_on ? "warning: " : "", cause,
+             may_go_on || args_has(args, ARGS_DRY_RUN) ? ""
+                                                       : "; to write anyway, pass --no-strict");
     return may_go_on;
 }
 
@@ -270,44 +279,78 @@ static bool findings_report(const struct inquiry *it, const struct args *args)
                       "app:read on all apps");
     }
     preview->is_rejected |= decides && !limits_check(it);
-    const bool fails = (decides && preview->is_rejected) ||
+    /* An app whose definer cannot write the layer blocks only an explicit --strict. */
+    const bool fails = ((decides || is_strict(args)) && preview->is_rejected) ||
+                       (is_strict(args) && preview->needs_confirmation) ||
                        (args_has(args, ARGS_STRICT) && preview->broken_count > 0);
     if (preview->broken_count > 0) {
-        const bool has_advice = !fails && !preview->is_rejected &&
-                                command_accepts(command_find(args->words), ARGS_STRICT);
+        const bool has_advice = fails && is_strict(args) && !preview->is_rejected;
         cli_note(cli, "%sthe changes would break %zu app%s%s",
                  fails ? "" : "warning: ", preview->broken_count,
                  preview->broken_count == 1 ? "" : "s",
-                 has_advice ? "; to make this an error, pass --strict" : "");
+                 has_advice ? "; to make them anyway, pass --no-strict" : "");
     }
     return !fails;
 }
 
+/* Returns whether the server has evaluated the whole plan. In any case, call inquiry_done(). */
+static bool inquiry_run(struct inquiry *it, struct key_plan *plan, struct preview *preview)
+{
+    *it = (struct inquiry){.plan = plan,
+                           .changes = (void *)plan->changes.data,
+                           .count = plan->changes.size / sizeof(struct key_change),
+                           .preview = preview,
+                           .call = call_begin(preview->cli, "GET", "/v1/apps", NULL),
+                           .apps = json_array()};
+    it->call.is_paced = true;
+    it->call.request.is_repeatable = true;
+    it->call.request.keeps_connection = true;
+    if (it->count > 0) {
+        qsort(it->changes, it->count, sizeof(*it->changes), change_compare);
+    }
+    preview->is_checked = it->count == 0 || (apps_list(it) && pages_fetch(it));
+    return preview->is_checked;
+}
+
+static void inquiry_done(struct inquiry *it)
+{
+    call_done(&it->call);
+    json_decref(it->apps);
+}
+
 bool key_plan_check(struct key_plan *plan, const struct args *args, struct preview *preview)
 {
-    const struct cli *cli = preview->cli;
-    struct inquiry it = {.plan = plan,
-                         .changes = (void *)plan->changes.data,
-                         .count = plan->changes.size / sizeof(struct key_change),
-                         .preview = preview};
-
-    if (it.count == 0) {
-        preview->is_checked = true;
-        return true;
-    }
-    qsort(it.changes, it.count, sizeof(*it.changes), change_compare);
-    it.apps = json_array();
-    it.call = call_begin(cli, "GET", "/v1/apps", NULL);
-    it.call.is_paced = true;
-    it.call.request.is_repeatable = true;
-    it.call.request.keeps_connection = true;
-    preview->is_checked = apps_list(&it) && pages_fetch(&it);
+    struct inquiry it;
     const bool may_go_on =
-        preview->is_checked ? findings_report(&it, args) : failure_report(&it, args);
+        inquiry_run(&it, plan, preview) ? findings_report(&it, args) : failure_report(&it, args);
+
     if (!may_go_on) {
-        cli_note(cli, "nothing was written");
+        cli_note(preview->cli, "nothing was written");
     }
-    call_done(&it.call);
-    json_decref(it.apps);
+    inquiry_done(&it);
     return may_go_on;
+}
+
+bool key_plan_breaks_app(struct key_plan *plan, const struct cli *cli)
+{
+    struct inquiry it;
+    struct preview preview;
+
+    preview_init(&preview, cli);
+    const bool breaks = inquiry_run(&it, plan, &preview) && preview.needs_confirmation;
+    inquiry_done(&it);
+    preview_done(&preview);
+    return breaks;
+}
+
+void key_plan_confirm(struct rk_buf *url, const struct args *args, const struct preview *preview)
+{
+    /* The server judges each batch alone, and could stop a valid change half way. */
+    const bool is_valid_as_a_whole = args_has(args, ARGS_BATCHES) && preview != NULL &&
+                                     preview->is_checked && !preview->is_filtered &&
+                                     !preview->is_partial;
+
+    if (is_valid_as_a_whole || args_has(args, ARGS_NO_STRICT)) {
+        url_query(url, "strict=false");
+    }
 }

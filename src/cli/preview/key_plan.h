@@ -36,4 +36,11 @@ void key_plan_add(struct key_plan *plan, struct key_change change);
 RK_MUST_USE bool key_plan_check(struct key_plan *plan, const struct args *args,
                                 struct preview *preview);
 
+/* Whether the plan is known to need --no-strict, because it breaks an app. Reports nothing. */
+bool key_plan_breaks_app(struct key_plan *plan, const struct cli *cli);
+
+/* Adds ?strict=false to the URL of a write after --no-strict, and to a batch of a plan that passed a complete check. `preview`
+ * may be NULL. */
+void key_plan_confirm(struct rk_buf *url, const struct args *args, const struct preview *preview);
+
 #endif

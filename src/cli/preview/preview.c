@@ -68,6 +68,8 @@ void preview_add(struct preview *preview, json_t *app)
     }
     preview->broken_count += is_broken(app);
     preview->is_rejected |= outcome_is(app, "rejected");
+    preview->needs_confirmation |= reply_is_true(app, "NeedsConfirmation");
+    preview->is_partial |= reply_is_true(app, "Partial");
     /* A partial preview cannot prove that nothing changes, and a held setting may be why nothing does. */
     if (!outcome_is(app, "unchanged") || reply_is_true(app, "Partial") ||
         json_array_size(json_object_get(app, "HeldBack")) > 0) {

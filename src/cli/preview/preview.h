@@ -15,9 +15,11 @@ struct preview {
     json_t *warnings;    /* a set */
     size_t broken_count; /* apps, including those that would reject the plan */
     bool is_rejected;
-    bool is_checked;   /* the server has evaluated the whole plan */
-    bool is_filtered;  /* the token may not see every app */
-    bool hides_values; /* set by the caller, to omit the settings and the details of faults */
+    bool needs_confirmation; /* the server refuses the plan without ?strict=false */
+    bool is_checked;         /* the server has evaluated the whole plan */
+    bool is_filtered;        /* the token may not see every app */
+    bool is_partial;         /* the token may not read every layer of an affected app */
+    bool hides_values;       /* set by the caller, to omit the settings and the details of faults */
 };
 
 void preview_init(struct preview *preview, const struct cli *cli);

@@ -273,7 +273,7 @@ void apply_prepare(struct undo_log *undo, const struct cli *cli, const struct ar
 }
 
 uint32_t apply_plan(const struct cli *cli, const struct args *args, const struct plan *plan,
-                    struct undo_log *undo)
+                    const struct preview *preview, struct undo_log *undo)
 {
     struct call call = call_begin(cli, "PUT", "/v1/txn", NULL);
     struct progress progress;
@@ -282,6 +282,7 @@ uint32_t apply_plan(const struct cli *cli, const struct args *args, const struct
 
     call.is_paced = true;
     call.request.header = plan->is_copy ? NULL : "X-Raftkv-Sync: true";
+    key_plan_confirm(&call.url, args, preview);
     progress_begin(&progress, cli->err, "writing", "keys", plan->count);
     while (applied < plan->count && (undo == NULL || !undo_log_is_interrupted(undo))) {
         const struct batch batch = batch_at(plan, applied, count_max);

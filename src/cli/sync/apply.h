@@ -22,8 +22,8 @@ void apply_prepare(struct undo_log *undo, const struct cli *cli, const struct ar
 /* Applies the changes in one transaction, or with --batches or in an adoption in as many as are needed. A transaction fails if
  * one of its keys was written after the live keys were read. Returns how many changes are known to be applied. If that is less
  * than plan->count, the cause is on cli->err, or a signal is pending. The caller must then call undo_log_finish() in any case.
- * `undo` is NULL for an adoption, which changes no value. */
+ * `preview` and `undo` are NULL for an adoption, which changes no value. */
 uint32_t apply_plan(const struct cli *cli, const struct args *args, const struct plan *plan,
-                    struct undo_log *undo);
+                    const struct preview *preview, struct undo_log *undo);
 
 #endif

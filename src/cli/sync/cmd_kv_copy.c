@@ -1,6 +1,4 @@
 /* raftkv kv copy: makes one folder or key equal to another. */
-#include <string.h>
-
 #include "base/equal.h"
 #include "base/heap.h"
 #include "base/utf8.h"
@@ -38,6 +36,8 @@ static bool source_check(const struct key_comparison *copy)
         key_comparison_report_empty(copy, &copy->first);
     } else if (copy->first.is_partial && args_has(copy->args, ARGS_DELETE)) {
         cli_note(copy->cli, "--delete needs a token that may read every key of the source");
+    } else if (copy->has_unused_pattern && !args_has(copy->args, ARGS_NO_STRICT)) {
+        cli_note(copy->cli, "correct or remove the --exclude, or pass --no-strict");
     } else if (copy->secrets.prefixes == NULL) {
         cli_note(copy->cli, "a copy needs the list of secret prefixes");
     } else {
@@ -98,6 +98,28 @@ static void deletion_add(const struct key_comparison *copy, const struct key_rec
     }
 }
 
+/* The diff masks these values, so it does not show that they belong to another environment. */
+static bool secrets_check(const struct key_comparison *copy, const struct plan *plan)
+{
+    bool is_allowed = true;
+
+    if (!copy->is_folder || args_has(copy->args, ARGS_OVERWRITE_SECRETS)) {
+        return true;
+    }
+    for (uint32_t i = 0; i < plan->count; i++) {
+        const struct plan_change *change = &plan->changes[i];
+        if (change->live != NULL && secrets_cover(&copy->secrets, change->key) &&
+            (change->wanted == NULL ||
+             !rk_bytes_equal(change->live->value, change->wanted->record.value))) {
+            key_report(copy->cli, change->key,
+                       "the target would lose this secret; keep it with --exclude, or pass "
+                       "--overwrite-secrets");
+            is_allowed = false;
+        }
+    }
+    return is_allowed;
+}
+
 static bool plan_fill(const struct key_comparison *copy, struct plan *plan)
 {
     bool is_allowed = true;
@@ -112,7 +134,7 @@ static bool plan_fill(const struct key_comparison *copy, struct plan *plan)
             deletion_add(copy, &copy->differences[i].second->record, plan);
         }
     }
-    return is_allowed;
+    return secrets_check(copy, plan) && is_allowed;
 }
 
 static void changes_print(const struct key_comparison *copy, const struct plan *plan, FILE *out)
@@ -132,37 +154,6 @@ static void changes_print(const struct key_comparison *copy, const struct plan *
                              key_comparison_hides(copy, &difference));
     }
     plan_print_summary(plan, out);
-}
-
-/* -- warnings -- */
-
-static void url_warn(const struct key_comparison *copy, const struct key_comparison_side *side)
-{
-    if (strstr(side->name.text, "://") != NULL || strstr(side->name.text, "/v1/kv/") != NULL) {
-        cli_note(copy->cli,
-                 "warning: the %s looks like a URL, but names keys in the same cluster; to copy "
-                 "between clusters, run: raftkv kv export FOLDER/ --addr FROM | raftkv kv import "
-                 "--addr TO",
-                 side == &copy->first ? "source" : "target");
-    }
-}
-
-/* The diff masks these values, so it does not show that they belong to another environment. */
-static void secrets_warn(const struct key_comparison *copy, const struct plan *plan)
-{
-    uint32_t count = 0;
-
-    for (uint32_t i = 0; i < plan->count; i++) {
-        const struct plan_change *change = &plan->changes[i];
-        count += change->live != NULL && change->wanted != NULL &&
-                 secrets_cover(&copy->secrets, change->key) &&
-                 !rk_bytes_equal(change->live->value, change->wanted->record.value);
-    }
-    if (count > 0) {
-        cli_note(copy->cli, "warning: the copy overwrites %u secret%s of the target%s", count,
-                 count == 1 ? "" : "s",
-                 copy->is_folder ? "; to keep the target's own, use --exclude" : "");
-    }
 }
 
 /* -- the target -- */
@@ -203,7 +194,7 @@ static bool target_is_unchanged(const struct key_comparison *copy)
 }
 
 static void plan_write(const struct key_comparison *copy, const struct plan *plan,
-                       struct undo_log *undo)
+                       const struct preview *preview, struct undo_log *undo)
 {
     char message[ARGS_MESSAGE_SIZE_MAX + 1];
     const bool fits = snprintf(message, sizeof(message), "copy from %s", copy->first.name.text) <=
@@ -212,7 +203,8 @@ static void plan_write(const struct key_comparison *copy, const struct plan *pla
     if (copy->args->message == NULL) {
         client_set_message(fits && rk_utf8_is_text(rk_bytes_of(message)) ? message : "copy");
     }
-    if (apply_plan(copy->cli, copy->args, plan, undo) == plan->count && !copy->args->json) {
+    if (apply_plan(copy->cli, copy->args, plan, preview, undo) == plan->count &&
+        !copy->args->json) {
         fprintf(copy->cli->out, "Applied %u change%s.\n", plan->count, plan->count == 1 ? "" : "s");
     }
     client_set_message(NULL);
@@ -241,8 +233,6 @@ static enum cli_exit plan_run(const struct key_comparison *copy, const struct pl
     if (fflush(cli->out) != 0 || ferror(cli->out) != 0) {
         return cli_fail(cli, CLI_REFUSED, "cannot print the diff; nothing was written");
     }
-    url_warn(copy, &copy->second);
-    secrets_warn(copy, plan);
     if (!apply_check(cli, args, plan, copy->second.name.text, &(struct key_set){0}, preview)) {
         return CLI_REFUSED;
     }
@@ -258,7 +248,7 @@ static enum cli_exit plan_run(const struct key_comparison *copy, const struct pl
     if (!args_has(args, ARGS_YES) && !target_is_unchanged(copy)) {
         return nothing_written(cli);
     }
-    plan_write(copy, plan, undo);
+    plan_write(copy, plan, preview, undo);
     return undo->written == plan->count ? CLI_DONE : CLI_REFUSED;
 }
 
@@ -271,7 +261,6 @@ static enum cli_exit differences_copy(const struct key_comparison *copy)
     struct preview preview;
 
     if (!source_check(copy) || !plan_fill(copy, &plan)) {
-        url_warn(copy, &copy->first);
         plan_done(&plan);
         return nothing_written(cli);
     }
@@ -301,6 +290,10 @@ enum cli_exit cmd_kv_copy(struct cli *cli, const struct args *args)
 {
     struct key_comparison copy;
 
+    if (!key_name_check(cli, args_operand(args, 0)) ||
+        !key_name_check(cli, args_operand(args, 1))) {
+        return CLI_REFUSED;
+    }
     if (!key_comparison_init(&copy, cli, args)) {
         return CLI_USAGE;
     }

@@ -11,8 +11,7 @@ struct sync {
     const struct args *args;
     struct key_folder folder;
     struct exclusions exclusions;
-    struct key_set wanted;
-    struct key_set expanded; /* the key that each expanded file would have without --expand */
+    struct directory files;
     struct key_set live;
     struct secrets secrets;
 };
@@ -21,14 +20,13 @@ static enum cli_exit wanted_read(struct sync *sync)
 {
     const char *directory = sync->args->words[2];
 
-    if (!directory_read(sync->cli, sync->args, directory, &sync->exclusions, &sync->wanted,
-                        &sync->expanded)) {
+    if (!directory_read(sync->cli, sync->args, directory, &sync->exclusions, &sync->files)) {
         return cli_fail(sync->cli, CLI_USAGE, "nothing was written");
     }
     /* An empty directory may be the result of a failed checkout or a missing mount. */
-    if (sync->wanted.count == 0 && args_has(sync->args, ARGS_DELETE)) {
+    if (sync->files.keys.count == 0) {
         key_report(sync->cli, rk_bytes_of(directory),
-                   "the directory has no files, so --delete is refused; to delete every key, use "
+                   "the directory has no files to sync; to delete every key of the folder, use "
                    "`raftkv kv delete --recurse`");
         return CLI_USAGE;
     }
@@ -59,16 +57,19 @@ static enum cli_exit live_read(struct sync *sync)
     return result;
 }
 
-static bool hotfixes_adopt(const struct sync *sync, const struct plan *adoptions)
+static bool hotfixes_adopt(const struct sync *sync, const struct hotfixes *hotfixes)
 {
+    const struct plan *adoptions = &hotfixes->adoptions;
+
     if (adoptions->count == 0) {
         return true;
     }
-    if (apply_plan(sync->cli, sync->args, adoptions, NULL) < adoptions->count) {
-        cli_note(sync->cli, "cannot record that the files contain the hotfixes");
+    if (apply_plan(sync->cli, sync->args, adoptions, NULL, NULL) < adoptions->count) {
+        cli_note(sync->cli, "cannot record which keys equal their files; to skip that, pass "
+                            "--no-protect-hotfixes");
         return false;
     }
-    if (!sync->args->json) {
+    if (!sync->args->json && !hotfixes->is_first_sync) {
         fprintf(sync->cli->out, "Hotfixes that the files now contain: %u\n", adoptions->count);
     }
     return true;
@@ -93,21 +94,19 @@ static enum cli_exit plan_run(const struct sync *sync, const struct plan *plan,
     }
     if (plan->count == 0) {
         preview->is_checked = true;
-        return !args_has(args, ARGS_YES) || hotfixes_adopt(sync, &hotfixes->adoptions)
-                   ? CLI_DONE
-                   : CLI_REFUSED;
+        return !args_has(args, ARGS_YES) || hotfixes_adopt(sync, hotfixes) ? CLI_DONE : CLI_REFUSED;
     }
     if (args_has(args, ARGS_CHECK)) {
         return CLI_INCOMPLETE;
     }
-    if (!apply_check(cli, args, plan, sync->folder.text, &sync->expanded, preview)) {
+    if (!apply_check(cli, args, plan, sync->folder.text, &sync->files.expanded, preview)) {
         return CLI_REFUSED;
     }
     struct undo_log undo;
     apply_prepare(&undo, cli, args, plan, sync->folder.text);
     if (!args_has(args, ARGS_DRY_RUN) && confirm_ask(cli, args, "Apply these changes?") &&
-        hotfixes_adopt(sync, &hotfixes->adoptions)) {
-        *ret_applied = apply_plan(cli, args, plan, &undo);
+        hotfixes_adopt(sync, hotfixes)) {
+        *ret_applied = apply_plan(cli, args, plan, preview, &undo);
         if (!args->json && *ret_applied == plan->count) {
             fprintf(cli->out, "Applied %u change%s.\n", plan->count, plan->count == 1 ? "" : "s");
         }
@@ -122,18 +121,19 @@ static enum cli_exit differences_sync(const struct sync *sync)
 {
     const struct cli *cli = sync->cli;
     struct plan plan;
-    const struct synced synced = {&sync->folder, &sync->wanted, &sync->live, &plan};
+    const struct synced synced = {&sync->folder, &sync->files.keys, &sync->live, &plan};
     struct hotfixes hotfixes = {.endangered = NULL};
     struct preview preview;
     uint32_t applied = 0;
     enum cli_exit result = CLI_USAGE;
 
     preview_init(&preview, cli);
-    plan_make(&plan, cli, &sync->exclusions, &sync->wanted, &sync->live, &sync->secrets);
-    if (!plan_check_documents(&plan, cli, &sync->wanted)) {
+    plan_make(&plan, cli, &sync->exclusions, &sync->files, &sync->live, &sync->secrets);
+    if (!plan_check_documents(&plan, cli, &sync->files.keys)) {
         cli_note(cli, "nothing was written");
-    } else if (!rollback_check(cli, sync->args, &sync->folder, &plan) ||
-               (args_has(sync->args, ARGS_PROTECT_HOTFIXES) &&
+    } else if ((!args_has(sync->args, ARGS_NO_KEEP_ROLLBACKS) &&
+                !rollback_check(cli, sync->args, &sync->folder, &plan)) ||
+               (!args_has(sync->args, ARGS_NO_PROTECT_HOTFIXES) &&
                 !hotfixes_find(&hotfixes, cli, sync->args, &synced, &sync->secrets))) {
         result = CLI_REFUSED;
     } else {
@@ -182,6 +182,15 @@ enum cli_exit cmd_kv_sync(struct cli *cli, const struct args *args)
         !key_folder_init(&sync.folder, cli, args->words[3])) {
         return CLI_USAGE;
     }
+    if (!key_name_check(cli, args->words[3])) {
+        return CLI_REFUSED;
+    }
+    if (sync.folder.size == 0 && args_has(args, ARGS_DELETE) &&
+        !args_has(args, ARGS_ALL, ARGS_DRY_RUN, ARGS_CHECK)) {
+        return cli_fail(cli, CLI_USAGE,
+                        "with the prefix /, --delete deletes throughout the store; to confirm "
+                        "that, pass --all");
+    }
     enum cli_exit result = wanted_read(&sync);
     if (result == CLI_DONE) {
         result = live_read(&sync);
@@ -191,8 +200,7 @@ enum cli_exit cmd_kv_sync(struct cli *cli, const struct args *args)
     }
     secrets_done(&sync.secrets);
     key_set_done(&sync.live);
-    key_set_done(&sync.expanded);
-    key_set_done(&sync.wanted);
+    directory_done(&sync.files);
     exclusions_done(&sync.exclusions);
     return result;
 }

@@ -28,6 +28,7 @@ struct walk {
     struct exclusions *exclusions;
     struct key_set *keys;
     struct key_set *expanded;
+    struct key_set *lists;
     char root[PATH_MAX]; /* the directory, with links resolved */
     char path[PATH_MAX]; /* the current entry, starting with the directory as the user typed it */
     size_t name_start;   /* offset in `path` of the part below the directory */
@@ -35,6 +36,7 @@ struct walk {
     uint32_t depth;
     uint32_t entries_count;
     uint32_t faults_count;
+    bool is_damaged; /* a fault is the trace of a broken checkout */
     struct rk_buf contents;
 };
 
@@ -53,11 +55,11 @@ static void line_report(const struct walk *walk, uint32_t line, const char *labe
     key_report(walk->cli, rk_bytes_of(place), reason);
 }
 
-/* Reports a broken checkout. It is an error only with --delete, where missing files would delete keys. */
 static void damage_report(struct walk *walk, const char *path, const char *reason)
 {
     key_report(walk->cli, rk_bytes_of(path), reason);
-    walk->faults_count += args_has(walk->args, ARGS_DELETE) ? 1 : 0;
+    walk->faults_count++;
+    walk->is_damaged = true;
 }
 
 static bool is_stopped(const struct walk *walk)
@@ -94,6 +96,13 @@ static const char *key_add(void *context, struct rk_bytes key, struct rk_bytes v
                        line > 0 ? origin : walk->path)
                ? NULL
                : "the keys of the directory exceed 1 GiB";
+}
+
+static const char *list_add(void *context, struct rk_bytes key)
+{
+    return key_set_add(((struct walk *)context)->lists, &(struct key_record){.key = key}, "")
+               ? NULL
+               : "the names of the lists exceed 1 GiB";
 }
 
 /* Stops after `size_max` + 1 bytes. Returns false with errno. */
@@ -152,7 +161,8 @@ static void leaves_add(struct walk *walk, const struct settings *settings, struc
 {
     const uint32_t count = walk->keys->count;
     const size_t stem_size = key->size - strlen(strrchr(walk->path, '.'));
-    struct expansion expansion = {.key = key, .visit = key_add, .context = walk};
+    struct expansion expansion = {
+        .key = key, .visit = key_add, .visit_list = list_add, .context = walk};
 
     key->size = stem_size;
     if (settings->documents_count == 1 && settings->sections_count > 0 &&
@@ -165,8 +175,10 @@ static void leaves_add(struct walk *walk, const struct settings *settings, struc
         line_report(walk, expansion.line, "", expansion.reason);
         walk->faults_count++;
     } else if (settings->sections_count == 0) {
-        damage_report(walk, walk->path,
-                      "the file defines no keys; to delete all of its keys, remove the file");
+        /* Without --delete, an empty file changes nothing. */
+        key_report(walk->cli, rk_bytes_of(walk->path),
+                   "the file defines no keys; to delete all of its keys, remove the file");
+        walk->faults_count += args_has(walk->args, ARGS_DELETE) ? 1 : 0;
     } else if (walk->keys->count > count) {
         struct key_item *first = &walk->keys->items[count];
         first->is_whole_document = first->record.key.size == stem_size;
@@ -421,10 +433,14 @@ static void duplicates_report(struct walk *walk)
 }
 
 bool directory_read(const struct cli *cli, const struct args *args, const char *path,
-                    struct exclusions *exclusions, struct key_set *keys, struct key_set *expanded)
+                    struct exclusions *exclusions, struct directory *ret)
 {
-    struct walk walk = {
-        .cli = cli, .args = args, .exclusions = exclusions, .keys = keys, .expanded = expanded};
+    struct walk walk = {.cli = cli,
+                        .args = args,
+                        .exclusions = exclusions,
+                        .keys = &ret->keys,
+                        .expanded = &ret->expanded,
+                        .lists = &ret->lists};
     struct stat info;
     size_t size = strlen(path);
 
@@ -441,8 +457,19 @@ bool directory_read(const struct cli *cli, const struct args *args, const char *
     outer_submodules_check(&walk);
     entries_read(&walk, walk.root, &info);
     rk_buf_done(&walk.contents);
-    key_set_sort(keys);
+    key_set_sort(&ret->keys);
+    key_set_sort(&ret->lists);
     key_set_sort(&exclusions->documents);
     duplicates_report(&walk);
+    if (walk.is_damaged) {
+        cli_note(cli, "repair the checkout, or skip the broken parts with --exclude");
+    }
     return walk.faults_count == 0;
+}
+
+void directory_done(struct directory *directory)
+{
+    key_set_done(&directory->keys);
+    key_set_done(&directory->expanded);
+    key_set_done(&directory->lists);
 }

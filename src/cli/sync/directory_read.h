@@ -7,12 +7,18 @@
 
 #include "cli/sync/exclusions.h"
 
-/* Fills the empty set with a key for each file below `path`, or with --expand for each leaf, and sorts it.
- * Adds the key that each expanded file would have as a whole to `expanded`.
- * Dot-files and whatever is excluded are skipped. Symbolic links are followed only within the directory. A trace of
- * a failed checkout is an error with --delete, and otherwise a warning.
- * Returns false, with every cause on cli->err, unless the set is complete and has no duplicates. */
+/* Zero it before use, and free it with directory_done(). */
+struct directory {
+    struct key_set keys;     /* sorted: one for each file, or with --expand for each leaf */
+    struct key_set expanded; /* the key that each expanded file would have as a whole */
+    struct key_set lists;    /* sorted: the key of each list in an expanded file */
+};
+
+/* Reads the files below `path`. Dot-files and whatever is excluded are skipped. Symbolic links are followed only within the
+ * directory. Returns false, with every cause on cli->err, if the keys are incomplete or have duplicates, or if the checkout
+ * is broken. */
 bool directory_read(const struct cli *cli, const struct args *args, const char *path,
-                    struct exclusions *exclusions, struct key_set *keys, struct key_set *expanded);
+                    struct exclusions *exclusions, struct directory *ret);
+void directory_done(struct directory *directory);
 
 #endif

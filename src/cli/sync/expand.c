@@ -41,6 +41,13 @@ static bool node_expand(struct expansion *expansion, const struct document_node 
     if (!is_array && node->kind != DOCUMENT_OBJECT) {
         return leaf_visit(expansion, node->text, node->line);
     }
+    const char *fault =
+        is_array && expansion->visit_list != NULL
+            ? expansion->visit_list(expansion->context, rk_buf_bytes(expansion->key))
+            : NULL;
+    if (fault != NULL) {
+        return fail(expansion, node->line, fault);
+    }
     if (node->count == 0) {
         return leaf_visit(expansion, rk_bytes_of(is_array ? "[]" : "{}"), node->line);
     }

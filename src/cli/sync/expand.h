@@ -15,6 +15,8 @@ typedef const char *expand_visit(void *context, struct rk_bytes key, struct rk_b
 struct expansion {
     struct rk_buf *key; /* initially the file's stem, which is its key without the extension */
     expand_visit *visit;
+    /* Optional. Receives the key of each list, and returns as `visit` does. */
+    const char *(*visit_list)(void *context, struct rk_bytes key);
     void *context;
     /* Set after an error. */
     uint32_t line;

@@ -3,6 +3,7 @@
 #include "base/equal.h"
 #include "base/net/http_status.h"
 #include "base/text/parse.h"
+#include "cli/flags.h"
 
 struct call history_scan_begin(const struct cli *cli)
 {
@@ -53,18 +54,24 @@ bool history_scan(struct call *call, struct rk_bytes key, bool is_folder,
     return true;
 }
 
-bool history_scan_is_disabled(const struct call *call)
+bool history_scan_failure_report(const struct call *call, const struct args *args,
+                                 enum args_flag protection)
 {
-    return call->response.status == HTTP_STATUS_CONFLICT;
-}
+    const char *name = flag_table[protection].name;
 
-void history_scan_failure_report(const struct call *call)
-{
+    if (call->response.status == HTTP_STATUS_CONFLICT && !args_has(args, protection)) {
+        return true;
+    }
     if (call->response.status == HTTP_STATUS_OK) {
         cli_note(call->cli, "%s: the response is not a list of versions", call->response.node);
     } else {
         (void)cli_refused(call->cli, call->cli->what, &call->response);
     }
+    cli_note(call->cli,
+             "--%s needs the history of the keys; nothing was written; to sync without it, pass "
+             "--no-%s",
+             name, name);
+    return false;
 }
 
 bool history_has_cause(const json_t *version, const char *cause)

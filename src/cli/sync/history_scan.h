@@ -17,9 +17,10 @@ struct call history_scan_begin(const struct cli *cli);
 RK_MUST_USE bool history_scan(struct call *call, struct rk_bytes key, bool is_folder,
                               bool (*visit)(void *context, json_t *version), void *context);
 
-/* After a failed scan: whether the history is disabled. */
-bool history_scan_is_disabled(const struct call *call);
-void history_scan_failure_report(const struct call *call);
+/* Call this after a failed scan for the flag `protection`. Returns true, and reports nothing, if the sync may go on without the
+ * protection, because the history is off and the flag is only the default. */
+RK_MUST_USE bool history_scan_failure_report(const struct call *call, const struct args *args,
+                                             enum args_flag protection);
 
 bool history_has_cause(const json_t *version, const char *cause);
 

@@ -128,7 +128,7 @@ void key_comparison_report_empty(const struct key_comparison *comparison,
 }
 
 /* A mistyped pattern would let the keys through that it was meant to protect. */
-static void unused_patterns_warn(const struct key_comparison *comparison)
+static void unused_patterns_report(struct key_comparison *comparison)
 {
     const struct args_list *patterns = &comparison->args->excludes;
     const struct key_comparison_side *first = &comparison->first;
@@ -138,7 +138,8 @@ static void unused_patterns_warn(const struct key_comparison *comparison)
         if (!exclusions_pattern_is_used(&first->exclusions, patterns->values[i], &first->keys) &&
             !exclusions_pattern_is_used(&second->exclusions, patterns->values[i], &second->keys)) {
             key_report(comparison->cli, rk_bytes_of(patterns->values[i]),
-                       "warning: this --exclude matches no key");
+                       "this --exclude matches no key");
+            comparison->has_unused_pattern = true;
         }
     }
 }
@@ -213,7 +214,7 @@ bool key_comparison_read(struct key_comparison *comparison)
         return false;
     }
     comparison->secrets = secrets_fetch(comparison->cli, NULL, NULL);
-    unused_patterns_warn(comparison);
+    unused_patterns_report(comparison);
     sides_compare(comparison);
     return true;
 }

@@ -29,6 +29,7 @@ struct key_comparison {
     struct key_comparison_side first;
     struct key_comparison_side second;
     bool is_folder;
+    bool has_unused_pattern; /* an --exclude is known to match no key of either side */
     struct secrets secrets;
     struct key_difference *differences; /* in key order, without excluded keys and folder markers */
     uint32_t count;

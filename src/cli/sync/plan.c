@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/equal.h"
 #include "base/heap.h"
 #include "cli/sync/expand.h"
 
@@ -46,15 +47,36 @@ static const char *keep_reason(const struct args *args, const struct key_folder 
     return key_file_name_fault(folder, key);
 }
 
+/* Returns the list of a file that the key belongs to, or NULL. Items are numbered, so a key that is left in a list would be
+ * read as a part of it. An empty list is stored under its own name. */
+static const struct key_item *list_of(const struct key_set *lists, const struct key_record *record)
+{
+    const struct key_item *list =
+        rk_bytes_equal_text(record->value, "[]") ? key_set_find(lists, record->key) : NULL;
+
+    for (struct rk_bytes name = record->key; list == NULL && key_parent(name).size > 0;
+         name = key_parent(name)) {
+        uint32_t end = key_parent(name).size + 1;
+        while (end < name.size && name.data[end] >= '0' && name.data[end] <= '9') {
+            end++;
+        }
+        if (end == name.size && name.data[end - 1] != '/') {
+            list = key_set_find(lists, key_parent(name));
+        }
+    }
+    return list;
+}
+
 bool plan_keeps_secrets(const struct secrets *secrets, const struct key_folder *folder)
 {
     return folder->size == 0 || !secrets_cover(secrets, rk_bytes_of(folder->text));
 }
 
 void plan_make(struct plan *plan, const struct cli *cli, const struct exclusions *exclusions,
-               const struct key_set *wanted, const struct key_set *live,
+               const struct directory *files, const struct key_set *live,
                const struct secrets *secrets)
 {
+    const struct key_set *wanted = &files->keys;
     const struct args *args = exclusions->args;
     const struct key_folder *folder = exclusions->folder;
     const bool keeps_secrets = plan_keeps_secrets(secrets, folder);
@@ -72,13 +94,16 @@ void plan_make(struct plan *plan, const struct cli *cli, const struct exclusions
         const char *reason = exclusions_name_file_of(exclusions, record->key)
                                  ? "it may come from an excluded file"
                                  : keep_reason(args, folder, wanted, live, record);
-        if (keeps_secrets && secrets_cover(secrets, record->key)) {
+        const struct key_item *list = list_of(&files->lists, record);
+        const bool deletes = args_has(args, ARGS_DELETE) || list != NULL;
+        if (keeps_secrets && secrets_cover(secrets, record->key) &&
+            (list == NULL || !secrets_cover(secrets, list->record.key))) {
             reason = "it is secret, and the prefix of the sync is not";
         }
-        if (reason == NULL && args_has(args, ARGS_DELETE)) {
+        if (reason == NULL && deletes) {
             plan->changes[plan->count++] = (struct plan_change){.key = record->key, .live = record};
             plan->deletes_count++;
-        } else if (args_has(args, ARGS_DELETE)) {
+        } else if (deletes) {
             (void)snprintf(text, sizeof(text), "not deleted: %s", reason);
             key_report(cli, record->key, text);
         } else if (reason == NULL) {

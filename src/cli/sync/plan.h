@@ -6,14 +6,15 @@
 #define RK_CLI_SYNC_PLAN_H
 
 #include "cli/kv/plan.h"
-#include "cli/sync/exclusions.h"
+#include "cli/sync/directory_read.h"
 
 /* Only the sync of a secret folder deletes secret keys. */
 bool plan_keeps_secrets(const struct secrets *secrets, const struct key_folder *folder);
 
-/* Compares two sorted sets. With --delete, reports on cli->err each key that has no file and is still kept. */
+/* Compares the files with a sorted set. A key without a file is deleted with --delete, or if it is in a list of a file. Reports on
+ * cli->err each such key that is still kept. */
 void plan_make(struct plan *plan, const struct cli *cli, const struct exclusions *exclusions,
-               const struct key_set *wanted, const struct key_set *live,
+               const struct directory *files, const struct key_set *live,
                const struct secrets *secrets);
 
 /* Returns false, with the cause on cli->err, if the plan deletes the keys of an expanded file that has no settings. */

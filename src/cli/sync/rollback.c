@@ -21,7 +21,6 @@ enum verdict {
 struct search {
     struct plan_change *change;
     enum verdict verdict;
-    bool has_record;      /* the history has a write of the key */
     bool is_oldest_known; /* the history has the write of the oldest version so far */
     bool has_transaction; /* a reverted transaction, probably the last sync, wrote another state */
     json_t *revert;       /* owned: the revert whose replaced states are being examined, or NULL */
@@ -65,7 +64,6 @@ static bool is_wanted(const json_t *version, const struct key_item *wanted)
 static void search_step(struct search *search, json_t *version)
 {
     search->is_oldest_known = !history_has_cause(version, "unknown");
-    search->has_record = search->has_record || search->is_oldest_known;
     if (search->revert != NULL) {
         if (json_is_true(json_object_get(version, "ValueMissing"))) {
             search->verdict = search->has_transaction ? VERDICT_SAFE : VERDICT_UNKNOWN;
@@ -162,64 +160,29 @@ static bool searches_run(struct reader *reader, const struct key_folder *folder)
 
 /* -- reports -- */
 
-static void search_report(const struct cli *cli, const struct search *search, bool keeps)
+static void searches_conclude(const struct reader *reader, const struct cli *cli)
 {
     char time[64];
     char text[256];
 
-    if (search->verdict == VERDICT_UNDOES || search->verdict == VERDICT_UNKNOWN) {
-        reply_take_text(search->revert, "Time", time, sizeof(time));
-        (void)snprintf(text, sizeof(text), "%s: %s the rollback of %s",
-                       keeps ? "left alone" : "warning",
-                       search->verdict == VERDICT_UNDOES
-                           ? "the change undoes"
-                           : "the history is incomplete, and the change may undo",
-                       time);
-        key_report(cli, search->change->key, text);
-    } else if (keeps && search->change->live != NULL && !search->has_record) {
-        /* Only warn: skipping these keys would freeze every setting that is older than the history. */
-        key_report(
-            cli, search->change->key,
-            "warning: the history does not have the last write of the key, so it cannot show "
-            "a rollback");
-    }
-}
-
-static void searches_conclude(const struct reader *reader, const struct cli *cli, bool keeps)
-{
-    bool has_any = false;
-
     for (uint32_t i = 0; i < reader->count; i++) {
         const struct search *search = &reader->searches[i];
-        const bool undoes = search->verdict == VERDICT_UNDOES || search->verdict == VERDICT_UNKNOWN;
-        search_report(cli, search, keeps);
-        search->change->is_kept = keeps && undoes;
-        has_any = has_any || undoes;
+        if (search->verdict == VERDICT_UNDOES || search->verdict == VERDICT_UNKNOWN) {
+            search->change->is_kept = true;
+            reply_take_text(search->revert, "Time", time, sizeof(time));
+            (void)snprintf(text, sizeof(text), "left alone: %s the rollback of %s",
+                           search->verdict == VERDICT_UNDOES
+                               ? "the change undoes"
+                               : "the history is incomplete, and the change may undo",
+                           time);
+            key_report(cli, search->change->key, text);
+        }
     }
-    if (has_any) {
-        fputs(keeps ? "raftkv: correct the files, or sync once without --keep-rollbacks to apply "
-                      "them as they are\n"
-                    : "raftkv: pass --keep-rollbacks to leave rolled-back keys alone until their "
-                      "files change\n",
-              cli->err);
-    }
-}
-
-static void failure_report(const struct cli *cli, const struct call *call, bool keeps)
-{
-    if (history_scan_is_disabled(call) && !keeps) {
-        return;
-    }
-    history_scan_failure_report(call);
-    cli_note(cli, "%s",
-             keeps ? "--keep-rollbacks needs the history of the keys; nothing was written"
-                   : "warning: cannot read the history, so the sync may undo a rollback");
 }
 
 bool rollback_check(const struct cli *cli, const struct args *args, const struct key_folder *folder,
                     struct plan *plan)
 {
-    const bool keeps = args_has(args, ARGS_KEEP_ROLLBACKS);
     struct reader reader = {.searches = rk_heap_zalloc(plan->count + 1, sizeof(struct search)),
                             .count = plan->count,
                             .call = history_scan_begin(cli)};
@@ -230,15 +193,18 @@ bool rollback_check(const struct cli *cli, const struct args *args, const struct
     qsort(reader.searches, reader.count, sizeof(struct search), search_compare);
     const bool is_read = searches_run(&reader, folder);
     if (is_read) {
-        searches_conclude(&reader, cli, keeps);
+        searches_conclude(&reader, cli);
         plan_set_aside_kept(plan);
-    } else {
-        failure_report(cli, &reader.call, keeps);
     }
+    if (plan->kept_count > 0) {
+        cli_note(cli, "correct the files, or pass --no-keep-rollbacks to apply them as they are");
+    }
+    const bool may_go_on =
+        is_read || history_scan_failure_report(&reader.call, args, ARGS_KEEP_ROLLBACKS);
     for (uint32_t i = 0; i < reader.count; i++) {
         json_decref(reader.searches[i].revert);
     }
     call_done(&reader.call);
     rk_heap_free(reader.searches);
-    return is_read || !keeps;
+    return may_go_on;
 }

@@ -7,9 +7,8 @@
 
 #include "cli/sync/plan.h"
 
-/* Reads the history of the plan's keys, and names on cli->err each change that undoes a revert. With --keep-rollbacks,
- * it also moves these changes to plan->kept, and returns false, with the cause on cli->err, if the history cannot be
- * read. */
+/* Reads the history of the plan's keys, names on cli->err each change that undoes a revert, and moves it to plan->kept.
+ * Returns false, with the cause on cli->err, if the sync must stop because the history cannot be read. */
 RK_MUST_USE bool rollback_check(const struct cli *cli, const struct args *args,
                                 const struct key_folder *folder, struct plan *plan);
 

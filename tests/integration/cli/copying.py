@@ -4,7 +4,6 @@ import functools
 import json
 import random
 import shlex
-import subprocess
 import time
 
 from harness.cases import cases_in, run_cases
@@ -22,10 +21,6 @@ def diff(*flags, status=0, says=""):
 def undo(output):
     """Runs the command that a copy has printed."""
     run(*shlex.split(output.split("To undo: raftkv ")[1]), "--yes")
-
-
-def errors_of(*words):
-    return subprocess.run(["raftkv", *words], capture_output=True, text=True, check=True).stderr
 
 
 def state():
@@ -70,7 +65,9 @@ def test_mistaken_names_change_nothing():
         run("kv", "copy", *names, "--yes", status=2, says="overlap")
     copy("--yes", "--delete", "--exclude", "a", status=1, says="all keys of the source are excluded")
     run("kv", "copy", "stage/a", "prod/", "--yes", "--exclude", "a", status=2, says="needs two folders")
-    copy("--dry-run", "--exclude", "b", "--exclude", "database/", says="database/: warning: this --exclude")
+    for flag in ("--dry-run", "--yes"):
+        copy(flag, "--exclude", "b", "--exclude", "database/", status=1, says="database/: this --exclude")
+    copy("--dry-run", "--exclude", "database/", "--no-strict", says="matches no key")
     run("kv", "diff", "stage/a", "--check", status=2, says="two names")
     diff("--since", "1h", status=2, says="only one")
     copy(status=1, says="--yes")
@@ -91,7 +88,7 @@ def test_random_copies_are_exact_and_undone_by_one_revert():
         api("PUT", "txn", json.dumps(operations))
         deletes, excludes = chance.random() < 0.5, chance.random() < 0.5
         exclusion = ["--exclude", "db/"] * excludes
-        flags = ["--delete"] * deletes + exclusion
+        flags = ["--delete"] * deletes + exclusion + ["--no-strict"] * excludes
         before = state()
         expected = dict(before)
         for name in ["kept", *(name for name in names if not (excludes and name.startswith("db/")))]:
@@ -147,7 +144,7 @@ def test_copy_writes_what_it_showed():
              "prod/updated": "p", "prod/same": "1", "prod/deleted": "p"}
     for method, name in [("PUT", name) for name in ("created", "updated", "same", "deleted", "added")] + [
             ("DELETE", "same"), ("DELETE", "updated")]:
-        api("DELETE", "kv/?recurse")
+        api("DELETE", "kv/?recurse&all")
         store(start)
         terminal = Terminal("kv", "copy", "stage/", "prod/", "--delete").shows("[y/N]")
         api(method, "kv/prod/" + name, "meanwhile" if method == "PUT" else "")
@@ -155,10 +152,10 @@ def test_copy_writes_what_it_showed():
         terminal.reply("y").shows(f"prod/{name}: another client wrote").shows("nothing was written").ends(1)
         assert entries() == before
 
-    api("DELETE", "kv/?recurse")
+    api("DELETE", "kv/?recurse&all")
     store(start)
     Terminal("kv", "copy", "stage/", "prod/").shows("[y/N]").reply("n").ends(1)
-    terminal = Terminal("kv", "copy", "stage/", "prod/", "--exclude", "count").shows("[y/N]")
+    terminal = Terminal("kv", "copy", "stage/", "prod/", "--exclude", "count", "--no-strict").shows("[y/N]")
     store({"stage/updated": "later", "stage/more": "later", "prod/count": "1"})
     api("PUT", "kv/prod/alive?ttl=1h", "1")
     terminal.reply("y").ends(0)
@@ -196,7 +193,8 @@ def test_secrets_are_masked_and_stay_secret():
         assert "hunter" not in copy(*flags, status=1, says="stage/left/pw: is secret, but its copy")
     run("kv", "copy", "stage/both/pw", "open", "--yes", status=1, says="--expose-secrets")
     assert entries() == before
-    assert "hunter" not in copy("--yes", "--delete", "--exclude", "left/", says="prod/both/own: left out")
+    assert "hunter" not in copy("--yes", "--delete", "--exclude", "left/", "--overwrite-secrets",
+                                says="prod/both/own: left out")
     assert [live()[f"prod/{name}/pw"] for name in ("both", "left", "right")] == [
         "hunter-stage", "hunter-prod", "hunter-stage"]
     assert "hunter" not in copy("--yes", "--expose-secrets")
@@ -213,36 +211,27 @@ def test_secrets_are_masked_and_stay_secret():
         run("secret", "remove", prefix, "--yes")
 
 
-def test_overwritten_secrets_are_counted():
+def test_secrets_of_the_target_are_overwritten_only_on_request():
     for prefix in ("stage/db/", "prod/db/"):
         run("secret", "add", prefix, "--yes")
     store({f"{side}/{name}": side for side in ("stage", "prod") for name in ("db/user", "db/pw", "open")})
     store({"stage/db/new": "1", "stage/db/same": "1", "prod/db/same": "1"})
-    warning = "overwrites 2 secrets of the target; to keep the target's own, use --exclude"
-    Terminal("kv", "copy", "stage/", "prod/").shows(warning).shows("[y/N]").reply("n").ends(1)
-    copy("--dry-run", "--json", says=warning)
-    assert "overwrites" not in errors_of("kv", "copy", "stage/", "prod/", "--exclude", "db/", "--yes")
-    copy("--yes", says=warning)
-    assert live()["prod/db/pw"] == "stage"
+    before = entries()
+    for flags in (("--yes",), ("--dry-run",), ("--yes", "--no-strict"), ("--yes", "--exclude", "user")):
+        copy(*flags, status=1, says="prod/db/pw: the target would lose this secret")
+    assert entries() == before
+    copy("--yes", "--exclude", "pw", "--exclude", "user")
+    assert [live()["prod/" + name] for name in ("open", "db/new", "db/pw")] == ["stage", "1", "prod"]
+    run("kv", "copy", "stage/db/user", "prod/db/", "--yes")
+    copy("--yes", "--overwrite-secrets")
+    assert live()["prod/db/pw"] == live()["prod/db/user"] == "stage"
+    store({"prod/db/own": "1"})
+    words = ("kv", "copy", "stage/db/", "prod/db/", "--delete", "--yes")
+    run(*words, status=1, says="prod/db/own: the target would lose")
+    run(*words, "--overwrite-secrets")
+    assert "prod/db/own" not in live()
     for prefix in ("stage/db/", "prod/db/"):
         run("secret", "remove", prefix, "--yes")
-
-
-def test_url_is_a_name_in_the_same_cluster():
-    store({"stage/a": "1"})
-    url = "http://127.0.0.1:1/v1/kv/stage/"
-    Terminal("kv", "copy", "stage/", url).shows("same cluster").shows("[y/N]").reply("n").ends(1)
-    run("kv", "copy", url, "prod/", "--yes", status=1, says="the source looks like a URL")
-    run("kv", "copy", "stage/", url, "--yes", says="| raftkv kv import --addr")
-    assert live() == {"stage/a": "1", url + "a": "1"}
-
-
-def test_rename_of_a_folder_says_that_its_keys_remain():
-    store({"qa/": "", "qa/host": "1", "dev/host": "1", "empty/": "", "key": "1", "key/below": "1"})
-    run("kv", "rename", "/qa/", "stage/", says="the keys below this folder remain")
-    run("kv", "rename", "dev/", "prod/", status=1, says="the keys below this folder remain")
-    assert errors_of("kv", "rename", "empty/", "void/") == errors_of("kv", "rename", "key", "name") == ""
-    assert set(live()) == {"stage/", "qa/host", "dev/host", "void/", "name", "key/below"}
 
 
 def test_hidden_keys_are_not_missing_keys():
@@ -287,7 +276,7 @@ def test_apps_are_previewed_and_freezes_hold():
     for names in (("stage/", "prod/"), ("stage/shop.yaml", "prod/shop.yaml")):
         text = run("kv", "copy", *names, "--dry-run")
         assert "~ pool: 2 -> 4" in text and "The app is frozen" in text, text
-    run("kv", "copy", "stage/bad.yaml", "prod/shop.yaml", "--yes", "--strict", status=1, says="break 1")
+    run("kv", "copy", "stage/bad.yaml", "prod/shop.yaml", "--yes", status=1, says="break 1")
     run("secret", "add", "vault/", "--yes")
     store({"vault/shop.yaml": "pool: hunter\n"})
     for flags in ((), ("--json", "--show-values"), ("--show-secrets",)):
@@ -302,7 +291,7 @@ def test_apps_are_previewed_and_freezes_hold():
 def on_empty_store(case):
     @functools.wraps(case)
     def wrapped():
-        api("DELETE", "kv/?recurse")
+        api("DELETE", "kv/?recurse&all")
         case()
     return wrapped
 

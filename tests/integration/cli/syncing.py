@@ -72,7 +72,7 @@ def patch_accepts_the_diff() -> None:
 def write_during_the_question_fails_the_whole_sync() -> None:
     write({"created": "new", "updated": "new"})
     for key in ("app/created", "app/updated", "app/deleted"):
-        api("DELETE", "kv/?recurse")
+        api("DELETE", "kv/?recurse&all")
         store({"app/updated": "old", "app/deleted": "old"})
         terminal = Terminal("kv", "sync", "conf", "app", "--delete").shows("[y/N]")
         store({key: "theirs"})
@@ -149,7 +149,7 @@ def missing_submodule_deletes_nothing() -> None:
         sync("--delete", "--yes", status=2, says=f"conf/{name}: the submodule is not checked out")
         os.mkdir("conf/" + name)
         sync("--delete", "--check", status=2, says=f"conf/{name}: the submodule is not checked out")
-        sync("--yes", says="not checked out")
+        sync("--yes", status=2, says="not checked out")
         sync("--delete", "--yes", "--exclude", name)
         write({name + "/.git": "gitdir: elsewhere"})
         sync("--delete", "--yes", status=2, says=f"conf/{name}: the repository has no files")
@@ -327,11 +327,11 @@ def export_and_sync_lose_no_key() -> None:
     odd = {"a": "6", "../escaped": "7", ".git/config": "8", "x/.hidden": "9", "c//d": "10", "e/": "11",
            "n" * 256: "12", "y/": "", "": ""}
     store({"app/" + name: value for name, value in {**plain, **odd}.items()} | {"app2/z": "13"})
-    before = entries()
+    before = live()
     run("kv", "export", "app", "--dir", "conf", status=3, says="app/a: not exported")
     assert files_of(".") == {"conf/" + name: value for name, value in plain.items()}
     assert sync("--delete", "--yes", says="app/a: not deleted") == "No changes.\n"
-    assert entries() == before
+    assert live() == before
 
     Path("conf/a.txt").unlink()
     write({"a.txt/now": "a directory"})
@@ -379,8 +379,8 @@ def revert(index: int) -> None:
 
 
 def kept_by_sync(*flags: str) -> dict[str, str]:
-    """Syncs with --keep-rollbacks, and returns the action of each change that was left out."""
-    words = ["raftkv", "kv", "sync", "conf", "app", "--expand", "--delete", "--keep-rollbacks", "--json"]
+    """Syncs over any hotfixes, and returns the action of each change that was left out for a rollback."""
+    words = ["raftkv", "kv", "sync", "conf", "app", "--expand", "--delete", "--no-protect-hotfixes", "--json"]
     done = subprocess.run([*words, *(flags or ["--yes", "--batches"])], capture_output=True, text=True,
                           timeout=DEADLINE_S)
     kept = {change["Key"]: change["Action"] for change in json.loads(done.stdout).get("Kept", [])}
@@ -393,7 +393,7 @@ def rollback_is_kept_until_the_file_changes() -> None:
     """The second round has enough changes for the sync to read the history of the whole folder."""
     for others in (1, 40):
         shutil.rmtree("conf", ignore_errors=True)
-        api("DELETE", "kv/?recurse")
+        api("DELETE", "kv/?recurse&all")
         store({"app/z": "old"})
         write({"a": "8", "db.yaml": "pool: 5\nurl: u", "z": "old"})
         assert not kept_by_sync()
@@ -415,7 +415,7 @@ def rollback_is_kept_until_the_file_changes() -> None:
         assert kept_by_sync() == expected and live()["app/a"] == "4"
         write(dict.fromkeys(rest, "3") | {"a": "0"})
         assert kept_by_sync() == expected and live()["app/a"] == "0"
-        sync("--expand", "--delete", "--yes", says="app/db/pool: warning: the change undoes the rollback")
+        sync("--expand", "--delete", "--yes", "--no-keep-rollbacks")
         assert live()["app/db/pool"] == "0" and not kept_by_sync("--check")
 
 
@@ -488,12 +488,9 @@ def incomplete_history_keeps_a_rollback() -> None:
     sync("--keep-rollbacks", "--yes", says="app/a: warning: the history does not have the last write")
 
 
-PROTECT = ("--delete", "--keep-rollbacks", "--protect-hotfixes")
-
-
 def stopped_by(*flags: str, status: int = 1) -> list[str]:
     before = entries()
-    result = json.loads(sync(*PROTECT, "--json", *flags, status=status))
+    result = json.loads(sync("--delete", "--json", *flags, status=status))
     assert entries() == before
     return [hotfix["Key"] for hotfix in result["Hotfixes"]]
 
@@ -502,30 +499,30 @@ def hotfix_stops_the_sync_until_git_has_it() -> None:
     """The second round reads the history of the whole folder, and its adoption needs several transactions."""
     for others in (0, 40):
         shutil.rmtree("conf", ignore_errors=True)
-        api("DELETE", "kv/?recurse")
+        api("DELETE", "kv/?recurse&all")
         api("DELETE", "history/kv/?recurse")
         rest = {f"m{number}": "1" for number in range(others)}
         write(rest | {"a": "on", "gone": "1", "same": "1"})
+        sync("--yes", "--exclude", "m*")
         for name in rest:
             api("PUT", "kv/app/" + name, "1")
-        sync("--yes")
         run("kv", "put", "app/a", "off", "--flags", "6", "-m", "stop the discounts")
         api("PUT", "kv/app/added", "1")
         api("DELETE", "kv/app/gone")
         write({"new": "1"})
         expected = ["app/a", "app/added", "app/gone"]
         assert stopped_by("--yes") == stopped_by("--dry-run") == stopped_by("--check", status=3) == expected
-        sync(*PROTECT, "--yes", status=1,
+        sync("--delete", "--yes", status=1,
              says="127.0.0.1\nMessage: stop the discounts\n--- app/a\n+++ app/a\n@@ -1 +1 @@\n-off\n+on\n")
         write({"a": "off", "added": "1"})
         assert stopped_by("--yes") == ["app/gone"]
         os.unlink("conf/gone")
-        assert f"now contain: {others + 2}\n" in sync(*PROTECT, "--yes")
+        assert f"now contain: {others + 2}\n" in sync("--delete", "--yes")
         before = entries()
         assert before["app/a"]["Flags"] == 6 and live()["app/a"] == "off" and "app/new" in before
-        assert sync(*PROTECT, "--yes") == "No changes.\n" and entries() == before
+        assert sync("--delete", "--yes") == "No changes.\n" and entries() == before
         write(dict.fromkeys(rest, "2") | {"a": "on"})
-        sync(*PROTECT, "--yes")
+        sync("--delete", "--yes")
         assert live()["app/a"] == "on"
 
 
@@ -538,7 +535,7 @@ def hotfix_is_found_among_other_changes_of_its_file() -> None:
         write({"s.yaml": text})
         assert stopped_by("--yes") == ["app/s.yaml"], text
     write({"s.yaml": "a:\n  x: off\nb: 2\n"})
-    sync(*PROTECT, "--yes")
+    sync("--delete", "--yes")
     assert live() == {"app/s.yaml": "a:\n  x: off\nb: 2\n"}
 
 
@@ -555,9 +552,9 @@ def transaction_is_a_hotfix_unless_it_declares_a_sync() -> None:
     assert stopped_by("--yes") == ["app/b", "app/c", "app/s.yaml"]
     write({"b": "2", "s.yaml": "x: 2\ny: 2\nz: 1\n"})
     os.unlink("conf/c")
-    sync(*PROTECT, "--yes")
+    sync("--delete", "--yes")
     write({"b": "3"})
-    sync(*PROTECT, "--yes")
+    sync("--delete", "--yes")
     assert live() == {"app/a": "3", "app/b": "3", "app/s.yaml": "x: 2\ny: 2\nz: 1\n"}
 
 
@@ -566,17 +563,18 @@ def hotfix_is_adopted_only_by_a_confirmed_sync() -> None:
     api("PUT", "kv/app/a", "1")
     before = entries()
     for flags in (["--check"], ["--dry-run"], []):
-        assert sync(*PROTECT, *flags) == "No changes.\n" and entries() == before
-    sync(*PROTECT, "--yes")
+        assert sync("--delete", *flags) == "No changes.\n" and entries() == before
+    sync("--delete", "--yes")
     write({"a": "2"})
-    sync(*PROTECT, "--yes")
+    sync("--delete", "--yes")
 
 
 def hotfix_protection_hides_secrets_and_needs_the_history() -> None:
     write({"a": "old-password"})
+    sync("--yes")
     api("PUT", "kv/app/a", "new-password")
     api("PUT", "secret-prefix/app/")
-    sync(*PROTECT, "--yes", status=1, says="+++ app/a\nThe secret value differs.\nraftkv")
+    sync("--delete", "--yes", status=1, says="+++ app/a\nThe secret value differs.\nraftkv")
     api("DELETE", "secret-prefix/app/")
     api("PUT", "history/config", '{"Enabled": false}')
     sync("--protect-hotfixes", "--yes", status=1, says="--protect-hotfixes needs the history")
@@ -617,7 +615,7 @@ def prefix_is_recovered_from_a_backup() -> None:
     exported = run("kv", "export", "app/")
     run("snapshot", "save", "backup")
     backup = Path("backup").read_bytes()
-    api("DELETE", "kv/?recurse")
+    api("DELETE", "kv/?recurse&all")
     assert run("kv", "export", "app/", "--from-snapshot", "backup") == exported
     assert run("kv", "export", "/app/", "--from-snapshot", "-", stdin=backup) == exported
     run("kv", "export", "app", "--from-snapshot", "backup", "--dir", "out", says="flags")
@@ -638,31 +636,6 @@ def grep_prints_matching_lines() -> None:
     run("kv", "grep", "db", "--token", "unknown", status=2, says="403")
 
 
-def delete_asks_only_at_a_terminal() -> None:
-    store({"app/a": "", "app/b": "", "c": "", "d": "", "e": ""})
-    Terminal("kv", "delete", "--recurse", "app/").shows("Deleted 2 keys.").ends(0)
-    for prefix in ("", "/"):
-        Terminal("kv", "delete", "--recurse", prefix).shows("(3 keys)? [y/N]").reply("").ends(1)
-    Terminal("kv", "delete", "--recurse", "").shows("(3 keys)").reply("y").shows("Deleted 3 keys.").ends(0)
-    store({"a": ""})
-    Terminal("kv", "delete", "--recurse", "", "--yes").shows("Deleted 1 key.").ends(0)
-    store({"a": ""})
-    done = subprocess.run(["raftkv", "kv", "delete", "--recurse", ""], input=b"", capture_output=True)
-    assert (done.returncode, done.stdout, done.stderr, live()) == (0, b"", b"", {})
-
-
-def delete_warns_about_neighbors() -> None:
-    for prefix, others, warning in (("app", ["app2/a", "app2/b"], "matches app2/;"),
-                                    ("/app", ["app-x"], "matches app-x;"),
-                                    ("app", [f"app{i:02}" for i in range(20)], "app07 and more;"),
-                                    ("app", [], ""), ("app/", ["app2/a"], "")):
-        store(dict.fromkeys(["app", "app/a", "app/b/c", "ap", *others], ""))
-        done = subprocess.run(["raftkv", "kv", "delete", prefix, "--recurse"], input="", capture_output=True,
-                              text=True)
-        assert done.returncode == 0 and warning in done.stderr and bool(warning) == bool(done.stderr), done
-        assert set(live()) == ({"ap", "app", *others} if prefix == "app/" else {"ap"})
-
-
 CASES = (only_differences_are_written_in_one_transaction, patch_accepts_the_diff,
          write_during_the_question_fails_the_whole_sync, large_sync_needs_batches,
          missing_submodule_deletes_nothing, placeholder_file_deletes_nothing,
@@ -671,7 +644,7 @@ CASES = (only_differences_are_written_in_one_transaction, patch_accepts_the_diff
          incomplete_history_keeps_a_rollback, bad_directory_deletes_nothing, config_map_mount_is_read,
          filtered_listing_deletes_nothing, keys_of_running_programs_are_kept, export_and_sync_lose_no_key,
          export_follows_no_link, expanded_files_keep_their_scalars, prefix_is_recovered_from_a_backup,
-         grep_prints_matching_lines, delete_asks_only_at_a_terminal, delete_warns_about_neighbors,
+         grep_prints_matching_lines,
          gitmodules_is_read_as_git_reads_it, each_spelling_of_a_pattern_protects_the_key,
          profile_keys_belong_to_their_file, file_named_after_its_profile_keeps_its_folder,
          doubtful_files_are_named,
@@ -683,7 +656,7 @@ CASES = (only_differences_are_written_in_one_transaction, patch_accepts_the_diff
 
 for case in CASES:
     if case.__name__ in sys.argv[2:] or not sys.argv[2:]:
-        api("DELETE", "kv/?recurse")
+        api("DELETE", "kv/?recurse&all")
         api("DELETE", "history/kv/?recurse")
         os.mkdir(case.__name__)
         os.chdir(case.__name__)

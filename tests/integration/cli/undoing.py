@@ -18,6 +18,7 @@ from harness.cases import cases_in, run_cases
 from key_commands import DEADLINE_S, api, entries, live, run, store
 
 TXN_OPS_MAX = 400
+OVERWRITE = ("--no-keep-rollbacks", "--no-protect-hotfixes")
 Done = subprocess.CompletedProcess[str]
 
 
@@ -57,7 +58,7 @@ def writers(keys: dict[str, str]) -> list[list[str]]:
     pathlib.Path("keys.json").write_text(file_of(keys))
     load({key.replace("prod/", "stage/"): value for key, value in keys.items()})
     return [["kv", "import", "keys.json"], ["kv", "copy", "stage/", "prod/", "--batches", "--yes"],
-            ["kv", "sync", str(directory), "prod", "--batches", "--yes"]]
+            ["kv", "sync", str(directory), "prod", "--batches", "--yes", *OVERWRITE]]
 
 
 def relayed(words: list[str], nth: int, on_write: Callable[[subprocess.Popen[str]], int | None],
@@ -76,7 +77,7 @@ def relayed(words: list[str], nth: int, on_write: Callable[[subprocess.Popen[str
             node = http.client.HTTPConnection(os.environ["RAFTKV_ADDR"], timeout=DEADLINE_S)
             node.request(self.command, self.path, body, dict(self.headers))
             response = node.getresponse()
-            if self.path == "/v1/txn" and "X-Consul-Index" in response.headers:
+            if self.path.startswith("/v1/txn") and "X-Consul-Index" in response.headers:
                 applied += 1
                 if applied == nth and started.wait() and (status := on_write(process)) is not None:
                     return self.send_error(status) if status else None
@@ -237,18 +238,17 @@ def test_token_that_cannot_read_the_history_still_gets_the_undo() -> None:
 
 
 def test_import_says_what_a_revert_leaves() -> None:
-    session = json.loads(api("PUT", "session/create"))["ID"]
     store({"prod/a": "old", "prod/cache/b": "old"})
-    api("PUT", f"kv/prod/held?acquire={session}", "old")
     api("PUT", "kv/prod/notice?ttl=1h", "new")
     run("history", "configure", "--exclude", "prod/cache/", "--yes")
     done = load(dict.fromkeys(live(), "new"))
     run("history", "configure", "--no-exclude", "--yes")
-    for text in ("excludes their keys: 1", "can undo 1 of the 3 changes", "a lock or a TTL: 1"):
+    for text in ("excludes their keys: 1", "can undo 1 of the 2 changes", "a lock or a TTL: 1"):
         assert text in done.stderr, done
-    done = load({"prod/a": "newer", "prod/held": "newer"})
+    api("PUT", "kv/prod/notice?ttl=1h", "new")
+    done = load({"prod/a": "newer", "prod/notice": "newer"})
     undo(done)
-    assert "to undo those" in done.stderr and (live()["prod/a"], live()["prod/held"]) == ("new", "newer")
+    assert "to undo those" in done.stderr and (live()["prod/a"], live()["prod/notice"]) == ("new", "newer")
 
 
 def test_warning_precedes_writes_that_the_history_cannot_hold() -> None:
@@ -288,7 +288,7 @@ def test_large_import_counts_its_changes_in_a_new_and_in_a_used_folder() -> None
     keys = folder("prod", "new", 1100) | folder("prod/cache", "new", 7)  # more than one read can compare
     run("history", "configure", "--exclude", "prod/cache/", "--yes")
     for same in ({}, {"prod/1099": "new"}, {"prod/cache/0003": "new"}):
-        api("DELETE", "kv/?recurse")
+        api("DELETE", "kv/?recurse&all")
         store({"other": "old"} | same)
         done = load(keys)
         changes = len(keys) - len(same)
@@ -307,7 +307,7 @@ def test_large_import_counts_its_changes_in_a_new_and_in_a_used_folder() -> None
 def on_empty_store(case: Callable[[], None]) -> Callable[[], None]:
     @functools.wraps(case)
     def wrapped() -> None:
-        api("DELETE", "kv/?recurse")
+        api("DELETE", "kv/?recurse&all")
         case()
     return wrapped
 

@@ -1,4 +1,4 @@
-/* The writes that `raftkv kv sync --protect-hotfixes` refuses to overwrite, against a stub of a node. */
+/* The writes that `raftkv kv sync` refuses to overwrite, against a stub of a node. */
 #include <stdio.h>
 #include <string.h>
 
@@ -6,16 +6,19 @@
 #include "support/test_dir.h"
 #include "unit/cli/cli_run.h"
 
-#define OK              "HTTP/1.1 200 OK\r\nX-Consul-Index: 5\r\nConnection: close\r\n\r\n"
-#define HISTORY(fields) OK "[{\"Key\":\"app/a\",\"Value\":\"MQ==\",\"Index\":5," fields "}]"
+#define OK "HTTP/1.1 200 OK\r\nX-Consul-Index: 5\r\nConnection: close\r\n\r\n"
+#define HISTORY(fields, earlier) \
+    OK "[{\"Key\":\"app/a\",\"Value\":\"MQ==\",\"Index\":5," fields "}" earlier "]"
+#define SYNC ",{\"Key\":\"app/a\",\"Value\":\"Mg==\",\"Index\":4,\"Cause\":\"transaction\"}"
 
 static const struct {
     const char *history;
     bool is_hotfix;
 } last_writes[] = {
-    {HISTORY("\"Cause\":\"put\""), true},
-    {HISTORY("\"Cause\":\"transaction\",\"OutsideSync\":true"), true},
-    {HISTORY("\"Cause\":\"transaction\""), false},
+    {HISTORY("\"Cause\":\"put\"", SYNC), true},
+    {HISTORY("\"Cause\":\"put\"", ""), false},
+    {HISTORY("\"Cause\":\"transaction\",\"OutsideSync\":true", SYNC), true},
+    {HISTORY("\"Cause\":\"transaction\"", SYNC), false},
 };
 
 struct node {
@@ -42,7 +45,7 @@ static const char *respond(void *context, const char *request)
                "[{\"Key\":\"app/a\",\"Value\":\"MQ==\",\"ModifyIndex\":5}]";
 }
 
-START_TEST(sync_overwrites_only_the_write_of_another_sync)
+START_TEST(sync_refuses_only_a_write_outside_a_sync_after_the_first)
 {
     struct node node = {.history = last_writes[_i].history};
     struct http_stub *stub = http_stub_start_with(respond, &node);
@@ -54,8 +57,7 @@ START_TEST(sync_overwrites_only_the_write_of_another_sync)
     FILE *file = fopen(test_dir_path(directory, "a"), "w");
     ck_assert(file != NULL && fputs("2", file) >= 0 && fclose(file) == 0);
 
-    const enum cli_exit result =
-        RUN("kv", "sync", directory, "app/", "--protect-hotfixes", "--yes");
+    const enum cli_exit result = RUN("kv", "sync", directory, "app/", "--yes");
 
     http_stub_stop(stub);
     test_dir_remove(directory);
@@ -67,6 +69,6 @@ END_TEST
 
 TEST_SUITE(sync_hotfix)
 {
-    tcase_add_loop_test(tcase, sync_overwrites_only_the_write_of_another_sync, 0,
+    tcase_add_loop_test(tcase, sync_refuses_only_a_write_outside_a_sync_after_the_first, 0,
                         sizeof(last_writes) / sizeof(last_writes[0]));
 }
