@@ -90,13 +90,14 @@ export async function request(path, options = {}) {
     partialPaths[isPartial(response) ? 'add' : 'delete'](path.split('?')[0]);
     return response;
   }
+  const code = response.headers.get('X-Raftkv-Error') || '';
   if (response.status === 422 && (response.headers.get('Content-Type') || '').includes('json')) {
     const violation = await response.json();
-    throw Object.assign(new ApiError(422, describe(violation), false), { violation });
+    throw Object.assign(new ApiError(422, describe(violation), false), { violation, code });
   }
   const text = (await response.text()).trim() || `Status ${response.status}`;
   const mayBeDone = response.headers.get('X-Raftkv-Outcome') === 'unknown';
-  throw Object.assign(new ApiError(response.status, text, mayBeDone), { code: response.headers.get('X-Raftkv-Error') || '' });
+  throw Object.assign(new ApiError(response.status, text, mayBeDone), { code });
 }
 
 /** @param {string} path @param {RequestInit} [options] */

@@ -1,6 +1,6 @@
 // Compares two folders, and copies the selected keys in one transaction. The comparison is not live, so that a copy writes what was shown.
 import { hasStatus, isPartial, messageOf, read, readJson, send } from './api.js';
-import { explain, openDialog, toast } from './dialog.js';
+import { confirmBreak, explain, openDialog, toast } from './dialog.js';
 import { diffView, entrySide } from './diff_view.js';
 import { button, div, fill, h, heading, labelled, notice, span, state } from './dom.js';
 import { count, matches, number, visible } from './format.js';
@@ -68,7 +68,8 @@ const valuesView = ({ sourceKey, Key, source, target }) => (isHidden(sourceKey) 
 async function apply(chosen, message) {
   const operations = chosen.map(({ Key, source, target }) =>
     ({ KV: { Verb: source ? 'cas' : 'delete-cas', Key, Index: versionOf(target), ...source && { Value: source.Value, Flags: source.Flags } } }));
-  await send('PUT', 'txn', JSON.stringify(operations).replace(/,"Flags":"(\d+)"/g, ',"Flags":$1'), message).catch((error) => {
+  const body = JSON.stringify(operations).replace(/,"Flags":"(\d+)"/g, ',"Flags":$1');
+  await confirmBreak((query) => send('PUT', `txn${query && `?${query}`}`, body, message)).catch((error) => {
     throw hasStatus(error, 409) ? new Error('Nothing was copied: a target key has changed since the comparison. Compare again.')
       : hasStatus(error, 413) ? new Error(`${TOO_LARGE} (${error.message})`) : error;
   });
@@ -98,14 +99,17 @@ async function confirmAndCopy(from, to, chosen) {
   const preview = await tryPreview({ key: to, isPrefix: true }, chosen.map(({ Key, source }) => (source ? { Key, Value: source.Value } : { Key, Delete: true })));
   const [undo] = await Promise.all([undoView(chosen.map(({ Key }) => Key)), loadSecrets()]);
   const exposed = chosen.filter(({ sourceKey, Key, source }) => source && (!secrets.prefixes || (isSecret(sourceKey) && !isSecret(Key))));
+  const lost = chosen.filter(({ Key, source, target }) => secrets.prefixes && target && isSecret(Key) && (!source || source.Value !== target.Value));
+  const consent = (/** @type {string} */ text) => notice('warn', h('label', {}, h('input', { type: 'checkbox', required: true }), ` ${text}`));
   const message = messageField(`Copy ${from} to ${to}`);
   const isCopied = await openDialog({ title: `Copy to ${visible(to)}?`, verb: 'Copy', size: 'medium', submit: () => apply(chosen, message.value),
-    isDanger: exposed.length > 0 || chosen.some(({ source }) => !source) },
+    isDanger: exposed.length > 0 || lost.length > 0 || chosen.some(({ source }) => !source) },
   undo, ...planView(chosen, 'Keys'),
   // The preview masks only the values of secret target keys.
   ...exposed.length > 0 && !secrets.areRevealed ? [h('p', {}, 'To see the effect on apps, cancel and press Reveal.')] : preview.view,
-  exposed.length > 0 && notice('warn', h('label', {}, h('input', { type: 'checkbox', required: true }), secrets.prefixes
-    ? ` Copy ${count(exposed.length, 'secret')} out of the secret prefixes` : ' The secret prefixes are unknown. Copy even if this exposes secrets')), message);
+  lost.length > 0 && consent(`Overwrite or delete ${count(lost.length, 'secret')} of the target`),
+  exposed.length > 0 && consent(secrets.prefixes ? `Copy ${count(exposed.length, 'secret')} out of the secret prefixes`
+    : 'The secret prefixes are unknown. Copy even if this exposes secrets'), message);
   if (isCopied) {
     preview.follow();
     toast(`Changed ${count(chosen.length, 'key')} in ${visible(to)}`);

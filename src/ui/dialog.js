@@ -78,6 +78,20 @@ export function openDialog({ title, verb, isDanger = false, canCancel = true, si
  */
 export const ask = (title, text, verb, field) => openDialog({ title, verb, isDanger: !field }, h('p', {}, text), field);
 
+/**
+ * Runs a write that deletes keys. If the node refuses it because an app would break, asks whether to insist.
+ * @template T
+ * @param {(query: string) => Promise<T>} attempt adds `query`, which may be empty, to its request @returns {Promise<T>}
+ */
+export const confirmBreak = (attempt) => attempt('').catch(async (error) => {
+  const app = error.violation && error.violation.App || 'An app';
+  const text = `${app} would keep its last good version, and serve no later change until it is repaired.`;
+  if (hasCode(error, 'breaks-app') && await ask('Break an app?', text, 'Proceed anyway')) {
+    return attempt('strict=false');
+  }
+  throw error;
+});
+
 async function signOut() {
   await request('acl/logout', { method: 'POST' });
   token.set('');

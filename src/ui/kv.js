@@ -1,5 +1,6 @@
 // Reads and writes keys through the API. Every write is a compare-and-set.
 import { escapeKey, read, write } from './api.js';
+import { confirmBreak } from './dialog.js';
 import { bytesOf, preview } from './format.js';
 import { isSecret, loadSecrets, MASK, secrets } from './secrets.js';
 
@@ -95,4 +96,5 @@ export function save(key, base, text, message) {
  * Returns false if `base` is out of date.
  * @param {string} key @param {Entry | null} base @param {string} message
  */
-export const remove = (key, base, message) => write('DELETE', `${pathOf(key)}?cas=${versionOf(base)}`, undefined, message);
+export const remove = (key, base, message) => confirmBreak((query) =>
+  write('DELETE', `${pathOf(key)}?cas=${versionOf(base)}${query && `&${query}`}`, undefined, message));

@@ -13,7 +13,7 @@ exports['broken and crashing apps come first among 90, and are in the Overview']
   await page.misses('.problems .good');
   await Promise.all(dead.ids.map((id) => dead.check(id, 'critical', 'exited with status 1')));
   await flaky.check(flaky.ids[2], 'critical', 'exited with status 7');
-  await node.call('DELETE', `kv/${broken.key}`);
+  await node.call('DELETE', `kv/${broken.key}?strict=false`);
   await page.sees('.affected', 'Broken (missing-layer).mail/staging');
   await page.sees('.problems .bad', 'search/prod: No healthy instance');
   await page.sees('.problems .warn', 'catalog/prod: 1 instance failing');
@@ -94,12 +94,28 @@ exports['the editor names the app that a write would break, and warns before a d
   await page.sees('dialog .preview', 'Breaks 1 app');
 };
 
+exports['a deletion that would break an app needs a second confirmation'] = async ({ page, node }) => {
+  await node.put('kv/needed/base.yaml', 'a: 1');
+  await node.put('apps/definition/needy', { Layers: [{ Name: 'needed/base.yaml' }] });
+  await node.get('app/needy');
+  await page.open(node, 'keys?key=needed/base.yaml');
+  for (const [verb, result, status] of [['Cancel', 'would break the app "needy"', 200], ['Proceed anyway', 'Deleted', 404]]) {
+    await page.click('button:enabled', 'Delete');
+    await page.click('dialog button', 'Delete');
+    await page.sees('dialog', 'needy would keep its last good version');
+    await page.click('dialog button', verb);
+    await page.sees('body', result);
+    assert.strictEqual((await node.fetch('/v1/kv/needed/base.yaml')).status, status);
+  }
+  await node.fetch('/v1/apps/definition/needy', { method: 'DELETE' });
+};
+
 exports['the bar that follows a change does not revert an earlier write'] = async ({ page, node }) => {
   await node.put('kv/earlier/base.yaml', 'a: 1');
   await node.put('kv/earlier/own.yaml', 'b: 1');
   await node.put('apps/definition/earlier', { Layers: [{ Name: 'earlier/base.yaml' }, { Name: 'earlier/own.yaml' }] });
   await node.get('app/earlier');
-  await node.fetch('/v1/kv/earlier/base.yaml', { method: 'DELETE' });
+  await node.fetch('/v1/kv/earlier/base.yaml?strict=false', { method: 'DELETE' });
   await node.get('app/earlier');
   await page.open(node, 'keys?key=earlier/own.yaml');
   await page.type('textarea', 'b: 2');

@@ -123,6 +123,23 @@ exports['a comparison masks secrets, and copying one to an ordinary key needs co
   await node.holds('h/out/pin', 'hunter1');
 };
 
+exports['a copy needs consent to overwrite a secret, and to break an app'] = async ({ page }) => {
+  const { node } = await secured();
+  await Promise.all([node.put('secret-prefix/live/pin'), node.put('kv/live/app.yaml', 'a: 1')]);
+  await node.put('apps/definition/live', { Layers: [{ Name: 'live/app.yaml' }] });
+  await open(page, 'trial', 'live', { 'trial/pin': 'new', 'live/pin': 'old' });
+  await page.click('input[value="app.yaml"]');
+  await review(page);
+  assert.strictEqual(await page.evaluate('document.querySelector("dialog form").checkValidity()'), false);
+  await page.click('dialog label', 'Overwrite or delete 1 secret');
+  await page.click('dialog button', 'Copy');
+  await page.sees('dialog', 'live would keep its last good version');
+  assert.deepStrictEqual(await node.get('kv/live/?keys'), ['live/app.yaml', 'live/pin']);
+  await page.click('dialog button', 'Proceed anyway');
+  await page.sees('#toast', 'Changed 2 keys');
+  assert.deepStrictEqual(await node.get('kv/live/?keys'), ['live/pin']);
+};
+
 exports['while the secret prefixes are unknown, every copy is masked and needs consent'] = async ({ page }) => {
   await open(page, 'i/', 'j/', { 'i/pin': 'hunter3' });
   await page.sees('summary', 'pin');
