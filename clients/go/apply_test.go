@@ -191,6 +191,12 @@ func TestCloseWithAnEndedContextStillReportsTheStop(t *testing.T) {
 	s.awaitStatus("stopped")
 }
 
+func TestEmptyAddressIsNotTheDefault(t *testing.T) {
+	t.Setenv("RAFTKV_ADDR", "")
+	_, err := serverURLs(nil, false)
+	expectError(t, err, "RAFTKV_ADDR is empty")
+}
+
 func TestLocalSettingsIgnoreTheClustersVariables(t *testing.T) {
 	t.Setenv("RAFTKV_CA", "missing")
 	path := filepath.Join(t.TempDir(), "settings.json")

@@ -171,7 +171,11 @@ func (c *Config) completeCluster() (err error) {
 
 func serverURLs(servers []string, usesTLS bool) ([]string, error) {
 	if len(servers) == 0 {
-		servers = strings.Fields(strings.ReplaceAll(os.Getenv("RAFTKV_ADDR"), ",", " "))
+		list, isSet := os.LookupEnv("RAFTKV_ADDR")
+		servers = strings.Fields(strings.ReplaceAll(list, ",", " "))
+		if isSet && len(servers) == 0 {
+			return nil, errors.New("RAFTKV_ADDR is empty; give it an address, or unset it to use the default")
+		}
 	}
 	if len(servers) == 0 {
 		servers = []string{"127.0.0.1:8500"}

@@ -40,6 +40,8 @@ def test_bad_options_name_their_cause(world: World) -> None:
     for cause, options in cases.items():
         with raises(raftkv.Error, cause):
             raftkv.start(options.pop("app", "shop"), **cluster() | options)
+    with mock.patch.dict(os.environ, RAFTKV_ADDR=""), raises(raftkv.Error, "RAFTKV_ADDR is empty"):
+        raftkv.start("shop", timeout=0.5)
 
 
 def test_library_leaves_the_process_alone(world: World) -> None:

@@ -48,6 +48,8 @@ def resolve(given: Cluster) -> Cluster:
         check_type(f"cluster.{name}", value or "", (str, os.PathLike) if name in PATHS else str, "a string")
     values = {name: value or os.environ.get(f"RAFTKV_{name.upper()}", "")
               for name, value in vars(given).items()}
+    if not values["addr"] and "RAFTKV_ADDR" in os.environ:
+        raise Error("RAFTKV_ADDR is empty; give it an address, or unset it to use the default")
     if given.token or given.token_file or given.login_method:
         values.update(token=given.token, token_file=given.token_file)
     for name in PATHS:  # the program may change its directory
