@@ -7,7 +7,7 @@
  *
  *  | type | field | valid values |
  *  |---|---|---|
- *  | FLAG | bool | anything; true whenever present, even as `=false` |
+ *  | FLAG | bool | anything; a word such as `false` or `0` counts as absent |
  *  | SWITCH | bool | a Go boolean; a bare name is true |
  *  | UNSIGNED(least, most) | uint64_t | digits |
  *  | INDEX | uint64_t | digits, or empty for 0 |
@@ -190,6 +190,9 @@ enum api_parameter parameter_find(parameter_set declared, const char *name);
 
 /* Whether the parameter is a FLAG and `value` looks like an attempt to turn it off. */
 bool parameter_is_false_flag(enum api_parameter parameter, const char *value);
+
+/* Whether `name` is a FLAG or SWITCH of any route, and `value` turns it off. */
+bool parameter_is_turned_off(const char *name, const char *value);
 
 /* Classifies the value of a flag such as ?recurse, ignoring case. An empty value means yes. */
 enum flag_word { FLAG_WORD_YES, FLAG_WORD_NO, FLAG_WORD_OTHER };

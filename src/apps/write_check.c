@@ -48,8 +48,7 @@ static bool deletion_add(void *context, struct rk_bytes key, enum sm_deletion de
 {
     change_add(context, (struct app_change){.key = key,
                                             .is_deletion = true,
-                                            .is_prefix = deletion == SM_DELETION_PREFIX,
-                                            .is_refusable = deletion == SM_DELETION_RENAME});
+                                            .is_prefix = deletion == SM_DELETION_PREFIX});
     return true;
 }
 

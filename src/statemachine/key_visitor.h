@@ -10,7 +10,6 @@
 enum sm_deletion {
     SM_DELETION_KEY,
     SM_DELETION_PREFIX,
-    SM_DELETION_RENAME, /* the old name of a renamed key */
 };
 
 /* The callbacks on_store and on_delete return false to end the visit. */

@@ -201,9 +201,6 @@ static enum api_action put_begin(struct api_call *call, const struct node_view *
         !conditions_refuse_all(call, response)) {
         return API_RESPOND;
     }
-    if ((given->given & PARAMETER(queue_ns)) != 0 && given->acquire == NULL) {
-        warning_add(call, "?queue is ignored without ?acquire");
-    }
     if (given->rename.size > 0) {
         return rename_begin(call, response);
     }

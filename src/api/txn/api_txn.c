@@ -1,6 +1,5 @@
 #include "api/txn/api_txn.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "api/access.h"
@@ -12,7 +11,6 @@
 #include "api/router.h"
 #include "api/schema/validator.h"
 #include "api/txn/api_txn_registry.h"
-#include "api/warning.h"
 #include "base/assert.h"
 #include "statemachine/access/authorize.h"
 #include "statemachine/txn.h"
@@ -33,9 +31,7 @@ struct txn_reading {
     uint32_t trees;
     bool is_read_only;
     uint32_t unknown_count; /* verbs that nobody knows */
-    uint32_t emptied_count; /* operations with lacks_value */
-    uint32_t first_emptied;
-    bool has_registered; /* an operation on a node, a service or a check */
+    bool has_registered;    /* an operation on a node, a service or a check */
     bool has_checks;
     bool has_nodes;
     bool deletes_all;
@@ -78,9 +74,6 @@ static void op_take(struct txn_reading *reading, const struct txn_op *op)
     if (reading->parser.is_unknown_verb) {
         reading->unknown_count++;
         return;
-    }
-    if (op->lacks_value && reading->emptied_count++ == 0) {
-        reading->first_emptied = reading->count - 1;
     }
     reading->has_registered |= op->kind != NULL;
     reading->has_nodes |= op->kind != NULL && *op->op.key.data == REGISTRY_ROW_NODE;
@@ -198,19 +191,6 @@ static enum api_action command_make(struct api_call *call, const struct txn_read
     return API_READ;
 }
 
-static void warn_about_empty_values(struct api_call *call, const struct txn_reading *reading)
-{
-    char text[128];
-
-    if (reading->emptied_count == 0) {
-        return;
-    }
-    (void)snprintf(text, sizeof(text),
-                   "operation %u has no Value field, so it sets its key to an empty value%s",
-                   reading->first_emptied, reading->emptied_count > 1 ? ", as do later ones" : "");
-    warning_add(call, text);
-}
-
 /* Proposed; or, when no operation can change anything, a read. */
 static enum api_action txn_begin(struct api_call *call, const struct node_view *node,
                                  struct http_response *response)
@@ -228,7 +208,6 @@ static enum api_action txn_begin(struct api_call *call, const struct node_view *
         rk_buf_append_text(&response->body, ", and the message");
     }
     if (action == API_PROPOSE) {
-        warn_about_empty_values(call, &reading);
         action = command_make(call, &reading, response);
     }
     txn_parser_done(&reading.parser);

@@ -101,6 +101,8 @@ static void metadata_print(const struct dry_run *run, const struct plan_change *
                 run->args->given[ARGS_TTL]);
     } else if (old.has_ttl && !wanted->has_ttl) {
         fputs("The write removes the TTL of the following key.\n", out);
+    } else if (wanted->has_ttl && !old.has_ttl) {
+        fputs("The write gives the following key a TTL.\n", out);
     }
     if (old.flags != wanted->flags) {
         fprintf(out, "The write changes the flags of the following key from %llu to %llu.\n",
@@ -144,17 +146,6 @@ static bool schemas_check(const struct dry_run *run)
     return precheck_end(&check);
 }
 
-static bool needs_confirmation(const struct preview *preview)
-{
-    for (void *at = json_object_iter(preview->entries); at != NULL;
-         at = json_object_iter_next(preview->entries, at)) {
-        if (reply_is_true(json_object_iter_value(at), "NeedsConfirmation")) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static bool apps_check(const struct dry_run *run, const struct plan *plan, struct preview *preview)
 {
     struct key_plan keys;
@@ -171,7 +162,7 @@ static bool apps_check(const struct dry_run *run, const struct plan *plan, struc
     }
     const bool is_accepted = key_plan_check(&keys, run->args, preview);
     key_plan_done(&keys);
-    if (is_accepted && !args_has(run->args, ARGS_NO_STRICT) && needs_confirmation(preview)) {
+    if (is_accepted && !args_has(run->args, ARGS_NO_STRICT) && preview->needs_confirmation) {
         cli_note(run->cli, "the delete would break an app; to proceed anyway, pass --no-strict");
         return false;
     }
@@ -362,8 +353,10 @@ static bool file_read(struct dry_run *run, struct rk_bytes document)
     bool fits = true;
 
     while (fits && has && kv_file_next(&file, &entry, &has) == RK_OK && has) {
-        const struct key_record record = {
-            .key = entry.stored_key, .value = entry.value, .flags = entry.flags};
+        const struct key_record record = {.key = entry.stored_key,
+                                          .value = entry.value,
+                                          .flags = entry.flags,
+                                          .has_ttl = entry.ttl_ms > 0};
         char origin[24]; /* sorts the writes to one key in the order of the file */
         (void)snprintf(origin, sizeof(origin), "%010llu", (unsigned long long)file.number);
         fits = key_add(run, &run->writes, &record, origin);

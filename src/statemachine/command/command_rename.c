@@ -140,7 +140,7 @@ static bool visit_keys(const struct sm_key_visitor *visitor, const struct sm_com
     struct sm_kv_entry source;
 
     return !sm_kv_get(visitor->root, command->rename.key, &source) ||
-           (sm_visit_deletion(visitor, command->rename.key, SM_DELETION_RENAME) &&
+           (sm_visit_deletion(visitor, command->rename.key, SM_DELETION_KEY) &&
             sm_visit_value(visitor, command->rename.new_key, source.value));
 }
 

@@ -83,7 +83,7 @@ def test_missing_key_has_an_empty_body():
         expect(node, 404, "not-found", "GET", "/v1/kv/billing/db?index=1&pointer=/" + "a" * 5000, None,
                {"Accept-Encoding": "gzip"})
         raftkv("lock", "--addr", node.client, "billing", "--", "true")
-        raftkv("kv", "delete", "--addr", node.client, "--dry-run", "billing")
+        raftkv("kv", "delete", "--addr", node.client, "--dry-run", "absent")
 
 
 def test_invalid_requests():
@@ -106,6 +106,19 @@ def test_invalid_requests():
         expect(node, 413, "transaction-too-large", "PUT", "/v1/txn",
                [{"KV": {"Verb": "get", "Key": "a"}}] * 5000)
         expect(node, 422, "unprocessable", "PUT", "/v1/kv/typed/a", "[]")
+
+
+def test_writes_that_need_a_confirmation():
+    with single() as node:
+        must(node, "PUT", "/v1/kv/vault/a.yaml", "a: 1")
+        must(node, "PUT", "/v1/apps/definition/shop", {"Layers": [{"Name": "vault/a.yaml"}]})
+        must(node, "PUT", "/v1/secret-prefix/vault/")
+        expect(node, 422, "breaks-app", "DELETE", "/v1/kv/vault/a.yaml")
+        expect(node, 422, "exposes-secret", "PUT", "/v1/kv/vault/a.yaml?rename=a.yaml")
+        must(node, "PUT", "/v1/history/config", {"Enabled": True, "MaxSize": 1 << 20})
+        for name in "abc":
+            must(node, "PUT", f"/v1/kv/{name}", "x" * 400_000)
+        expect(node, 422, "irreversible-delete", "DELETE", "/v1/kv/?recurse")
 
 
 def test_accept_selects_the_format():

@@ -127,11 +127,11 @@ START_TEST(put_of_a_missing_file_sends_nothing)
 }
 END_TEST
 
-START_TEST(put_without_a_value_sends_an_empty_one)
+START_TEST(put_sends_an_empty_value)
 {
     struct http_stub *node = node_start(OK_TRUE);
 
-    ck_assert_int_eq(RUN("kv", "put", "a"), CLI_DONE);
+    ck_assert_int_eq(RUN("kv", "put", "a", ""), CLI_DONE);
 
     ck_assert_contains(http_stub_request(node), "Content-Length: 0\r\n");
     http_stub_stop(node);
@@ -509,7 +509,7 @@ static void kv_tests_add(TCase *tcase)
     tcase_add_test(tcase, put_reads_standard_input);
     tcase_add_test(tcase, put_reads_a_file);
     tcase_add_test(tcase, put_of_a_missing_file_sends_nothing);
-    tcase_add_test(tcase, put_without_a_value_sends_an_empty_one);
+    tcase_add_test(tcase, put_sends_an_empty_value);
     tcase_add_test(tcase, failed_condition_says_no);
     tcase_add_test(tcase, delete_takes_its_flags);
     tcase_add_test(tcase, list_prints_a_key_a_line);

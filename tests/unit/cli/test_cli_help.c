@@ -12,7 +12,7 @@ START_TEST(help_of_one_command_has_its_flags_and_no_other)
     ck_assert_ptr_null(strstr(out_text, "  --recurse\n"));
 
     ck_assert_int_eq(RUN("help", "kv", "delete"), CLI_DONE);
-    ck_assert_begins(out_text, "usage: raftkv kv delete KEY");
+    ck_assert_begins(out_text, "usage: raftkv kv delete {KEY");
     ck_assert_contains(out_text, "  --recurse\n");
 }
 END_TEST

@@ -176,7 +176,7 @@ START_TEST(backup_is_not_written_to_a_terminal)
 }
 END_TEST
 
-START_TEST(value_in_a_pipe_that_nobody_reads_is_said)
+START_TEST(put_without_a_value_leaves_its_input_unread)
 {
     struct http_stub *node = node_start(OK_TRUE);
     char *said = NULL;
@@ -188,11 +188,11 @@ START_TEST(value_in_a_pipe_that_nobody_reads_is_said)
     FILE *in = fdopen(ends[0], "r");
     FILE *err = open_memstream(&said, &said_size);
 
-    ck_assert_int_eq(run_with(in, stdout, err, "put"), CLI_DONE);
+    ck_assert_int_eq(run_with(in, stdout, err, "put"), CLI_USAGE);
 
     fflush(err);
-    ck_assert_contains(said, "to read it from standard input, pass -");
-    ck_assert_contains(http_stub_request(node), "Content-Length: 0\r\n");
+    ck_assert_contains(said, "or - for standard input");
+    ck_assert_str_eq(http_stub_request(node), "");
     ck_assert_int_eq(fgetc(in), 'x');
     fclose(in);
     fclose(err);
@@ -241,7 +241,7 @@ void terminal_tests_add(TCase *tcase)
     tcase_add_loop_test(tcase, filter_escapes_text_that_arrives_byte_by_byte, 0,
                         sizeof(filtered) / sizeof(filtered[0]));
     tcase_add_test(tcase, backup_is_not_written_to_a_terminal);
-    tcase_add_test(tcase, value_in_a_pipe_that_nobody_reads_is_said);
+    tcase_add_test(tcase, put_without_a_value_leaves_its_input_unread);
     tcase_add_test(tcase, tree_is_a_line_for_each_key);
     tcase_add_test(tcase, tree_that_broke_off_is_no_tree);
 }

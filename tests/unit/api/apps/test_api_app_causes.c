@@ -52,7 +52,7 @@ END_TEST
 START_TEST(broken_apps_share_the_deletion_of_their_layer)
 {
     change("/v1/apps/definition/mail", "{`Layers`:[{`Name`:`base.yaml`}]}");
-    expect("DELETE", "/v1/kv/base.yaml", "", 200, "true");
+    expect("DELETE", "/v1/kv/base.yaml?strict=false", "", 200, "true");
     change("/v1/kv/shop/innocent", "1");
     expect_only("base.yaml");
     has("`Apps`:[`mail`,`shop/prod`],`Certain`:true");

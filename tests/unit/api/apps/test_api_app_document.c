@@ -103,7 +103,8 @@ END_TEST
 START_TEST(broken_app_serves_its_last_good_version_or_none)
 {
     change("/v1/schema/base", "{}");
-    expect("DELETE", _i == 0 ? "/v1/kv/base.yaml" : "/v1/kv/ba?recurse", "", 200, "true");
+    expect("DELETE", _i == 0 ? "/v1/kv/base.yaml?strict=false" : "/v1/kv/ba?recurse&strict=false",
+           "", 200, "true");
     ck_assert_str_eq(
         header("X-Raftkv-Warning"),
         quoted("the write breaks the app `shop/prod`, which keeps its last good version"));

@@ -39,7 +39,8 @@ START_TEST(rename_says_which_key_is_empty)
     ck_assert_int_eq(RUN("kv", "rename", "a", "/"), CLI_USAGE);
     ck_assert_str_eq(err_text, "raftkv: kv rename: the new key is empty\n");
     ck_assert_int_eq(RUN("kv", "rename", "", "b"), CLI_USAGE);
-    ck_assert_str_eq(err_text, "raftkv: kv rename: the key is empty\n");
+    ck_assert_begins(err_text,
+                     "raftkv: kv rename: argument 1 is empty; usage: raftkv kv rename KEY ");
     ck_assert_str_eq(http_stub_request(node), "");
     http_stub_stop(node);
 }

@@ -14,7 +14,7 @@ static const char *const checks[][3] = {
 START_TEST(register_writes_the_check)
 {
     START("service", "register", "web", "--port=80", "--interval=2s", "--check", checks[_i][0],
-          "--address", checks[_i][1]);
+          *checks[_i][1] != '\0' ? "--address" : NULL, checks[_i][1]);
     ck_assert_contains(node_expect("PUT /v1/agent/service/register"), checks[_i][2]);
     node_answer(ANSWER("200"));
     ck_assert_int_eq(process_end(), CLI_DONE);
