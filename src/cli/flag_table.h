@@ -493,8 +493,10 @@
           "Stop the command with SIGNAL, and its descendants only after it has exited. By "        \
           "default, all of them receive SIGTERM at once.")                                         \
     SWITCH(STRICT, "strict", "Reject a schema with a keyword or format that has no effect.",       \
-           USES(IN("kv sync, kv copy, kv revert", "Fail before the first write if the changes "    \
-                                                  "would break an app. This is the default.")))    \
+           USES(IN("kv sync, kv copy, kv revert",                                                  \
+                   "Fail before the first write if the changes "                                   \
+                   "would break an app. This is the default. The flag also fails for an app "      \
+                   "whose definer cannot write the keys, and if the check is impossible.")))       \
     VALUE(TAG, "tag", "TAG", LIST, tag, "Tag of the instance. May be repeated.",                   \
           USES(IN("service instances, service watch",                                              \
                   "Include only instances with this tag. May be repeated.")))                      \
