@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "api/schema/line_breaks.h"
 #include "api/warning.h"
 #include "apps/write_check.h"
 #include "base/equal.h"
@@ -87,23 +88,33 @@ bool key_format_is_parsed(const struct sm_root *root, struct rk_bytes key, struc
            app_write_check_is_used(root, key, false);
 }
 
+bool key_format_is_valid(struct rk_bytes text, enum settings_format format,
+                         struct schema_violation *violation)
+{
+    struct schema_budget budget = {SCHEMA_BUDGET_STEPS};
+    struct settings_value value;
+
+    if (text.size == 0) {
+        return true;
+    }
+    const enum rk_status status = settings_value_read(
+        text, format, (struct settings_mode){.is_quiet = true}, &budget, &value, violation);
+    settings_value_done(&value);
+    return status != RK_INVALID;
+}
+
+/* Users keep templates under such names, so this cannot be a refusal. line_breaks_judge() parses the other values. */
 void key_format_warn(struct api_call *call, struct rk_bytes key, struct rk_bytes text)
 {
     const enum settings_format format = settings_format_of(key);
-    struct schema_budget budget = {SCHEMA_BUDGET_STEPS};
     struct schema_violation violation;
-    struct settings_value value;
     char warning[WARNINGS_SIZE_MAX];
 
-    if (format == SETTINGS_NONE || text.size == 0) {
-        return;
-    }
-    if (settings_value_read(text, format, (struct settings_mode){.is_quiet = true}, &budget, &value,
-                            &violation) == RK_INVALID) {
+    if (format != SETTINGS_NONE && !line_breaks_may_be_lost(call) &&
+        !key_format_is_valid(text, format, &violation)) {
         (void)snprintf(warning, sizeof(warning),
                        "the value cannot be read as %s: see line %u, column %u",
                        settings_format_name(format), violation.line, violation.column);
         warning_add(call, warning);
     }
-    settings_value_done(&value);
 }

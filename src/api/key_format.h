@@ -18,6 +18,10 @@ struct settings_source key_format_source(const struct api_call *call, const stru
 /* Whether a write of this value parses it: for a warning, a schema or an app. */
 bool key_format_is_parsed(const struct sm_root *root, struct rk_bytes key, struct rk_bytes text);
 
+/* Returns false, and sets *violation, if `text` has a syntax error. An empty text has none. */
+bool key_format_is_valid(struct rk_bytes text, enum settings_format format,
+                         struct schema_violation *violation);
+
 /* Adds a warning if the key is named like a settings file, but `text` is not one. */
 void key_format_warn(struct api_call *call, struct rk_bytes key, struct rk_bytes text);
 

@@ -1,74 +1,115 @@
 #include "api/schema/line_breaks.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "api/body.h"
+#include "api/key_format.h"
 #include "api/request.h"
 #include "api/router.h"
 #include "base/text/slice.h"
 #include "schema/text.h"
-#include "settings/settings.h"
-#include "statemachine/apps/apps.h"
-
-enum { APPS_EXAMINED_MAX = 2000 };
 
 bool line_breaks_may_be_lost(const struct api_call *call)
 {
     const struct http_request *request = call->request;
 
-    return request->method == HTTP_PUT && request->body.size > 0 &&
+    return request->method == HTTP_PUT && call->parameters.rename.size == 0 &&
            (strcmp(call->route->path, "/v1/kv/") == 0 ||
             strcmp(call->route->path, "/v1/locks/") == 0) &&
            body_has_type(request, BODY_FORM_TYPE) && !text_has_byte(request->body, '\n') &&
            !text_has_byte(request->body, '\r');
 }
 
-static bool is_comment_with_settings(struct rk_bytes text, enum settings_format format)
+static struct rk_bytes without_indent(struct rk_bytes text)
 {
     (void)text_take(&text, "\xef\xbb\xbf");
-    while (text_take(&text, " ") || text_take(&text, "\t") ||
-           (format == SETTINGS_YAML && text_take(&text, "---"))) {
+    while (text_take(&text, " ") || text_take(&text, "\t")) {
     }
-    /* A property needs no separator. Elsewhere, a comment without one is a deliberately empty layer. */
-    if (format == SETTINGS_PROPERTIES) {
-        return text_take(&text, "#") || text_take(&text, "!");
-    }
-    return text_take(&text, "#") && text_has_byte(text, format == SETTINGS_YAML ? ':' : '=');
+    return text;
 }
 
-struct search {
-    const struct sm_root *root;
-    struct rk_bytes key;
-    uint32_t apps_count;
-    bool is_guarded;
-};
-
-static bool app_visit(void *context, struct rk_bytes name)
+/* The signs of joined lines in a text that can still be parsed. */
+static const char *joined_sign(struct rk_bytes text, enum settings_format format)
 {
-    struct search *search = context;
-    struct sm_app app;
-    const uint32_t count = sm_app_get(search->root, name, &app) ? app.definition.layers.count : 0;
-
-    for (uint32_t i = 0; i < count; i++) {
-        const struct sm_app_layer *layer = &app.definition.layers.items[i];
-        const bool has_key = sm_app_layer_has_key(layer->name, search->key);
-        search->is_guarded |= has_key && layer->is_guarded;
+    if (format == SETTINGS_YAML && text_take(&text, "---")) {
+        if (text.size > 0 && *text.data != ' ') {
+            return "text follows --- without a space";
+        }
+        text = without_indent(text);
     }
-    return !search->is_guarded && ++search->apps_count < APPS_EXAMINED_MAX;
+    if (text_take(&text, format == SETTINGS_JSON ? "//" : "#") ||
+        (format == SETTINGS_PROPERTIES && text_take(&text, "!"))) {
+        return "the whole value is one comment";
+    }
+    const uint8_t *equals = text.size > 0 ? memchr(text.data, '=', text.size) : NULL;
+    return settings_format_is_flat(format) && equals != NULL &&
+                   equals != memrchr(text.data, '=', text.size)
+               ? "the only line has a second ="
+               : NULL;
 }
 
-enum line_breaks_loss line_breaks_loss(const struct api_call *call)
+static bool has_several_lines(struct rk_bytes text)
 {
-    struct search search = {.root = call->root, .key = request_key(call)};
+    bool has_line = false;
+    bool has_break = false;
 
-    if (!line_breaks_may_be_lost(call)) {
-        return LINE_BREAKS_NO_LOSS;
+    for (uint32_t i = 0; i < text.size; i++) {
+        if (text.data[i] > ' ' && has_break) {
+            return true;
+        }
+        has_line |= text.data[i] > ' ';
+        has_break |= has_line && text.data[i] == '\n';
     }
-    const enum settings_format format = settings_format_of(search.key);
-    if (format == SETTINGS_NONE || format == SETTINGS_JSON ||
-        !is_comment_with_settings(call->request->body, format)) {
-        return LINE_BREAKS_NO_LOSS;
+    return false;
+}
+
+static enum line_breaks_verdict lost(const char *reason, bool blames_curl,
+                                     struct schema_violation *violation)
+{
+    (void)snprintf(violation->message, sizeof(violation->message),
+                   "%.200s%s. To store the value as it is, send Content-Type: text/plain", reason,
+                   blames_curl ? " (curl -d @FILE removes line breaks, so use --data-binary @FILE)"
+                               : "");
+    return LINE_BREAKS_LOST;
+}
+
+enum line_breaks_verdict line_breaks_judge(const struct api_call *call,
+                                           struct schema_violation *violation)
+{
+    const struct rk_bytes body = call->request->body;
+    const bool is_lock = call->parameters.acquire != NULL || call->parameters.release != NULL;
+
+    if ((is_lock && body.size == 0) || !line_breaks_may_be_lost(call)) {
+        return LINE_BREAKS_KEPT;
     }
-    (void)sm_apps_visit_users(call->root, search.key, false, app_visit, &search);
-    return search.is_guarded ? LINE_BREAKS_LOSS_IN_LAYER : LINE_BREAKS_LOSS_IN_FILE;
+    const enum settings_format format =
+        key_format_source(call, call->root, request_key(call), body).format;
+    if (format == SETTINGS_NONE) {
+        return LINE_BREAKS_KEPT;
+    }
+    struct rk_bytes text = without_indent(body);
+    const char *sign = joined_sign(text, format);
+    struct schema_violation syntax;
+    *violation = (struct schema_violation){.line = 1, .column = 1, .rule = "syntax"};
+    if (sign != NULL) {
+        return lost(sign, true, violation);
+    }
+    if (!key_format_is_valid(body, format, &syntax)) {
+        violation->column = syntax.column;
+        /* JSON needs line breaks only after comments. */
+        return lost(syntax.message,
+                    format != SETTINGS_JSON || memmem(body.data, body.size, "//", 2) != NULL,
+                    violation);
+    }
+    /* Line breaks mean nothing between braces or brackets. */
+    if (!settings_format_is_flat(format) && (text_take(&text, "{") || text_take(&text, "["))) {
+        return LINE_BREAKS_KEPT;
+    }
+    struct sm_kv_entry stored;
+    return sm_kv_get(call->root, request_key(call), &stored) && has_several_lines(stored.value)
+               ? lost(body.size > 0 ? "one line would replace several"
+                                    : "an empty body would replace several lines",
+                      body.size > 0, violation)
+               : LINE_BREAKS_KEPT_IF_CURRENT;
 }

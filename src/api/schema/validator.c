@@ -80,7 +80,6 @@ bool validator_check_against(struct validator *validator, const struct sm_schema
     validator->has_validated = true;
     validator->key = value->key;
     validator->prefix = schema->prefix;
-    validator->is_yaml = schema->format == SM_SCHEMA_YAML;
     if (compiled != NULL) {
         validator->status = text_validate(validator, compiled, schema->format, value->value);
     }
@@ -173,31 +172,6 @@ static void too_large_respond(const struct sm_command *command, struct http_resp
     }
 }
 
-/* ---- lost line breaks ---- */
-
-#define ONE_COMMENT "the whole value is one comment: " LINE_BREAKS_HINT
-
-/* Callers leave out JSON values, which are valid without line breaks. */
-static void hint_append(const struct api_call *call, char *message, size_t size)
-{
-    static const char hint[] = " (" LINE_BREAKS_HINT ")";
-    const size_t used = strlen(message);
-
-    if (line_breaks_may_be_lost(call) && used + sizeof(hint) <= size) {
-        memcpy(message + used, hint, sizeof(hint));
-    }
-}
-
-static void comment_respond(const struct api_call *call, struct http_response *response)
-{
-    const struct validator validator = {
-        .status = RK_INVALID,
-        .key = request_key(call),
-        .violation = {.line = 1, .column = 1, .rule = "syntax", .message = ONE_COMMENT}};
-
-    validator_respond(&validator, call, response);
-}
-
 /* ---- apps ---- */
 
 /* A caller who may not read all layers learns only of a fault that is confined to a key that it writes. */
@@ -235,8 +209,7 @@ static void refusal_respond(const struct api_call *call, const struct app_change
     const bool is_shown = may_see_fault(call, verdict, is_of_changed_key);
     const bool has_position = is_shown && is_of_changed_key;
     char app[SM_APP_NAME_SIZE_MAX + 16];
-    char message[sizeof(app) + sizeof(merge->detail) + sizeof(way_out) + sizeof(LINE_BREAKS_HINT) +
-                 40];
+    char message[sizeof(app) + sizeof(merge->detail) + sizeof(way_out) + 40];
     struct rk_json json;
 
     app_describe(call, &verdict->app.definition, app, sizeof(app));
@@ -245,11 +218,6 @@ static void refusal_respond(const struct api_call *call, const struct app_change
                    : is_shown   ? merge->detail
                                 : "the cause is shown only with read permission on all its layers",
                    is_confirmable ? way_out : "");
-    if (has_position && merge->fault == SM_APP_SYNTAX &&
-        settings_format_of(fault_key) != SETTINGS_JSON &&
-        settings_format_of(fault_key) != SETTINGS_NONE) {
-        hint_append(call, message, sizeof(message));
-    }
     response->status = 422;
     answer_json_begin(call, response, &json);
     response->code = is_confirmable ? ERROR_BREAKS_APP : ERROR_NONE;
@@ -399,19 +367,22 @@ enum api_action validator_propose(struct api_call *call, const struct sm_command
                                   size_t bytes_size, struct http_response *response)
 {
     struct write_validation write;
-    const enum line_breaks_loss loss = line_breaks_loss(call);
+    struct schema_violation violation;
+    const enum line_breaks_verdict lines = line_breaks_judge(call, &violation);
 
-    if (loss != LINE_BREAKS_NO_LOSS && !propose_is_retry(call) &&
+    if (lines != LINE_BREAKS_KEPT && !propose_is_retry(call) &&
         propose_is_authorized(call, command)) {
-        /* This node may not have applied the definition or the deletion of an app. */
+        /* This node may not have applied the last change of the key or of its format. */
         if (api_waits_for_refresh(call)) {
             return API_READ;
         }
-        if (loss == LINE_BREAKS_LOSS_IN_LAYER) {
-            comment_respond(call, response);
+        if (lines == LINE_BREAKS_LOST) {
+            validator_respond(&(struct validator){.status = RK_INVALID,
+                                                  .key = request_key(call),
+                                                  .violation = violation},
+                              call, response);
             return API_RESPOND;
         }
-        warning_add(call, ONE_COMMENT);
     }
     /* A violation would reveal the schema to a caller who may not write the key. */
     if (call->root->schemas == NULL || !propose_is_authorized(call, command)) {
@@ -430,12 +401,6 @@ enum api_action validator_propose(struct api_call *call, const struct sm_command
     /* This node may not have applied a change that relaxed or deleted the schema. */
     if (api_waits_for_refresh(call)) {
         return API_READ;
-    }
-    struct schema_violation *violation = &write.validator.violation;
-    if (write.validator.status == RK_INVALID && write.validator.is_yaml &&
-        (strcmp(violation->rule, "syntax") == 0 ||
-         (call->request->body.size > 0 && *call->request->body.data == '#'))) {
-        hint_append(call, violation->message, sizeof(violation->message));
     }
     if (write.is_too_large) {
         too_large_respond(command, response);

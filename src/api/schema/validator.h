@@ -19,7 +19,6 @@ struct validator {
     enum rk_status status;
     struct rk_bytes key;
     struct rk_bytes prefix;
-    bool is_yaml;
     struct schema_violation violation;
 };
 

@@ -1,14 +1,13 @@
 /* Files that `curl -d @FILE` has uploaded without their line breaks. */
 #include <string.h>
 
-#include "statemachine/apps/apps.h"
-#include "support/sm_commands.h"
+#include "base/array.h"
 #include "unit/api/apps/app_steps.h"
 
 #define FORM "application/x-www-form-urlencoded"
 #define HINT "--data-binary"
 
-enum outcome { STORED, WARNED, REFUSED };
+enum outcome { STORED, REFUSED };
 
 static void setup(void)
 {
@@ -23,12 +22,10 @@ static void expect_put(const char *key, const char *value, enum outcome outcome)
 {
     const raft_index index = harness.index;
     const struct answer *answer = put(quoted("/v1/kv/%s", key), value);
-    const char *warning = header("X-Raftkv-Warning");
 
     ck_assert_msg(answer->status == (outcome == REFUSED ? 422 : 200), "%s: %s", value,
                   answer->body);
     ck_assert_int_eq(strstr(answer->body, HINT) != NULL, outcome == REFUSED);
-    ck_assert_int_eq(warning != NULL && strstr(warning, HINT) != NULL, outcome == WARNED);
     ck_assert_uint_eq(harness.index, index + (outcome != REFUSED));
 }
 
@@ -46,15 +43,15 @@ static const struct {
     {"a.properties", "! Productionpool=2", REFUSED},
     {"shop/log.yml", "# Logginglevel: info", REFUSED},
     {"base.yaml", "db:  pool: 2  host: a", REFUSED}, /* a syntax error */
-    {"unused.yaml", "# Productiondb:  pool: 2", WARNED},
-    {"unused.env", "# ProductionPOOL=2", WARNED},
+    {"unused.yaml", "# Productiondb:  pool: 2", REFUSED},
+    {"unused.env", "# ProductionPOOL=2", REFUSED},
     {"base.yaml", "# db: none\n", STORED},
-    {"base.yaml", "# no settings", STORED},
+    {"base.yaml", "# no settings", REFUSED},
     {"base.yaml", "pool: 2 # was: 1", STORED},
     {"shop/color", "#ff0000", STORED},
     {"shop/channel", "#ops: alerts=on", STORED},
     {"color", "#ff0000", STORED},
-    {"color.yaml", "#ff0000", STORED},
+    {"color.yaml", "#ff0000", REFUSED},
 };
 
 START_TEST(only_a_settings_file_that_lost_its_settings_is_reported)
@@ -83,24 +80,67 @@ START_TEST(body_of_a_queued_acquire_is_checked_too)
 }
 END_TEST
 
-/* Otherwise, defining an app would let anybody block the writes to other people's keys. */
-START_TEST(layer_that_the_definer_could_not_write_only_warns)
-{
-    const struct sm_app_definition definition = {
-        .name = bytes_of("guest"),
-        .service = bytes_of("guest"),
-        .layers = {.count = 1, .items = {{.name = bytes_of("team.yaml")}}}};
-    const struct sm_place place = {.term = 3, .index = ++harness.index, .time_ms = harness.time_ms};
-    struct rk_buf record;
+static const struct {
+    const char *target;
+    const char *stored; /* NULL: the key is new */
+    const char *body;
+    const char *reason; /* NULL: accepted */
+} uploads[] = {
+    {"/v1/kv/b.yaml", NULL, "db:  host: db1", "--data-binary"},
+    {"/v1/kv/b.json", NULL, "{\"a\": 1, // why \"b\": 2}", "--data-binary"},
+    {"/v1/kv/b.yaml", NULL, "# The serverworkers: 4", "one comment"},
+    {"/v1/kv/b.yml", NULL, "\xef\xbb\xbf--- # The server", "one comment"},
+    {"/v1/kv/b.yaml", NULL, "---workers: 4", "follows ---"},
+    {"/v1/kv/b.json", NULL, "// Why{\"a\": 1}", "one comment"},
+    {"/v1/kv/b.properties", NULL, "! Maila=1", "one comment"},
+    {"/v1/kv/b.env", NULL, "HOST=db1POOL=20", "a second ="},
+    {"/v1/kv/b.properties", NULL, "a=1b=2", "a second ="},
+    {"/v1/kv/b.yaml", "hosts:\n- a\n", "hosts:- a- b", "would replace several"},
+    {"/v1/kv/b.properties", "a: 1\r\nb: 2\r\n", "a: 1b: 3", "would replace several"},
+    {"/v1/kv/b.json", "{\n}", "", "an empty body"},
+    {"/v1/kv/b.yaml", NULL, "pool: 20", NULL},
+    {"/v1/kv/b.yaml", "\npool: 20\n\n", "pool: 30", NULL},
+    {"/v1/kv/b.env", NULL, "POOL=20", NULL},
+    {"/v1/kv/b.env", "A=1\nB=2\n", "URL=x?a=b\n", NULL},
+    {"/v1/kv/b.json", "{\n\"a\": 1\n}\n", "{\"a\": 2}", NULL},
+    {"/v1/kv/b.yaml", "a: 1\nb: 2\n", "{\"a\": 2}", NULL},
+    {"/v1/kv/b.yaml", NULL, "a: {{ .A }}: b\nc: 1\n", NULL},
+    {"/v1/kv/b.yaml", NULL, "", NULL},
+    {"/v1/kv/notes", "a\nb\n", "# a=b=c", NULL},
+};
 
-    rk_buf_init(&record, RK_COMMAND_SIZE_MAX);
-    sm_app_definition_encode(&definition, &record);
-    const struct sm_command command = {
-        .type = SM_COMMAND_APP_SET,
-        .app_set = {.name = definition.name, .record = rk_buf_bytes(&record)}};
-    ck_assert_int_eq(sm_do_at(harness.sm, &place, &command).reason, SM_DONE);
-    rk_buf_done(&record);
-    expect_put("team.yaml", "# pool: 2", WARNED);
+static const struct answer *upload(const char *target, const char *body, const char *type)
+{
+    with_header("Content-Type", type);
+    return put(target, body);
+}
+
+START_TEST(joined_lines_are_refused_unless_the_type_is_not_that_of_a_form)
+{
+    if (uploads[_i].stored != NULL) {
+        ck_assert_uint_eq(upload(uploads[_i].target, uploads[_i].stored, "text/plain")->status,
+                          200);
+    }
+    const raft_index index = harness.index;
+    const struct answer *answer = upload(uploads[_i].target, uploads[_i].body, FORM);
+    if (uploads[_i].reason == NULL) {
+        ck_assert_str_eq(answer->body, "true");
+        return;
+    }
+    ck_assert_msg(answer->status == 422 && strstr(answer->body, uploads[_i].reason) != NULL,
+                  "%u %s", answer->status, answer->body);
+    ck_assert_uint_eq(harness.index, index);
+    ck_assert_str_eq(upload(uploads[_i].target, uploads[_i].body, "text/plain")->body, "true");
+}
+END_TEST
+
+START_TEST(lagging_node_judges_by_the_current_value)
+{
+    static const struct sm_root empty;
+
+    expect("PUT", "/v1/kv/b.yaml", "a: 1\nb: 2\n", 200, "true");
+    harness.lagging_root = &empty;
+    ck_assert_uint_eq(upload("/v1/kv/b.yaml", "a: 2", FORM)->status, 422);
 }
 END_TEST
 
@@ -131,6 +171,8 @@ TEST_SUITE(api_line_breaks)
                         sizeof(puts_of_one_line) / sizeof(puts_of_one_line[0]));
     tcase_add_test(tcase, only_the_content_type_of_a_form_is_suspect);
     tcase_add_test(tcase, body_of_a_queued_acquire_is_checked_too);
-    tcase_add_test(tcase, layer_that_the_definer_could_not_write_only_warns);
+    tcase_add_loop_test(tcase, joined_lines_are_refused_unless_the_type_is_not_that_of_a_form, 0,
+                        RK_COUNT_OF(uploads));
+    tcase_add_test(tcase, lagging_node_judges_by_the_current_value);
     tcase_add_test(tcase, rejection_has_the_hint_only_where_line_breaks_can_be_the_cause);
 }
