@@ -31,6 +31,7 @@ enum field_type {
     FIELD_BLOCKS,      /* repeated blocks form a list */
     FIELD_MAP,         /* any keys; all values are of the type block->fields[0] */
     FIELD_IGNORED,     /* Consul has it, and the service works without it */
+    FIELD_SCOPE,       /* a namespace or a partition, of which only the default exists */
     FIELD_UNSUPPORTED, /* Consul has it, and the check cannot work without it */
 };
 
@@ -228,8 +229,8 @@ static const struct field check_fields[] = {
     PLAIN("H2PING", UNSUPPORTED),
     PLAIN("OSService", UNSUPPORTED),
     PLAIN("H2PingUseTLS", IGNORED),
-    PLAIN("Namespace", IGNORED),
-    PLAIN("Partition", IGNORED),
+    PLAIN("Namespace", SCOPE),
+    PLAIN("Partition", SCOPE),
     REGISTRY_CHECK_FIELDS(ROW) REGISTRY_DEFINITION_FIELDS(ROW){.name = NULL},
 };
 static const struct block nested_check = {check_fields, nested_check_finish};
@@ -240,7 +241,8 @@ static const struct block sidecar = {
                      NESTED("Meta", MAP, strings_map), LISTED("Checks", "Check", nested_check),
                      PLAIN("Name", IGNORED), PLAIN("Kind", IGNORED), PLAIN("Token", IGNORED),
                      PLAIN("Weights", IGNORED), PLAIN("TaggedAddresses", IGNORED),
-                     PLAIN("EnableTagOverride", IGNORED), PLAIN("Proxy", IGNORED))};
+                     PLAIN("EnableTagOverride", IGNORED), PLAIN("Locality", IGNORED),
+                     PLAIN("SocketPath", IGNORED), PLAIN("Proxy", IGNORED))};
 static const struct block connect_block = {
     .fields = FIELDS(REGISTRY_CONNECT_FIELDS(ROW) NESTED("SidecarService", BLOCK, sidecar),
                      PLAIN("Proxy", IGNORED))};
@@ -262,8 +264,9 @@ static const struct field service_fields[] = {
     LISTED("Checks", "Check", nested_check),
     PLAIN("Proxy", IGNORED),
     PLAIN("Locality", IGNORED),
-    PLAIN("Namespace", IGNORED),
-    PLAIN("Partition", IGNORED),
+    PLAIN("AI", IGNORED),
+    PLAIN("Namespace", SCOPE),
+    PLAIN("Partition", SCOPE),
     {.name = NULL},
 };
 static const struct block service_block = {service_fields, service_finish};
@@ -429,15 +432,17 @@ static bool map_convert(const struct reader *reader, const struct field *entry, 
     return true;
 }
 
-static void unknown_warn(const struct reader *reader, const struct field *fields, json_t *members)
+static bool unknown_refuse(const struct reader *reader, const struct field *fields, json_t *members)
 {
     for (void *at = json_object_iter(members); at != NULL;
          at = json_object_iter_next(members, at)) {
         if (field_find(fields, json_object_iter_key(at)) == NULL) {
-            warn(reader, hcl_line(json_array_get(json_object_iter_value(at), 0)),
-                 "unknown field \"%.64s\" is ignored", json_object_iter_key(at));
+            return fail(reader, hcl_line(json_array_get(json_object_iter_value(at), 0)),
+                        "unknown field \"%.64s\": correct it, or leave it out",
+                        json_object_iter_key(at));
         }
     }
+    return true;
 }
 
 static bool block_convert(const struct reader *reader, const struct field *field, const char *key,
@@ -458,8 +463,8 @@ static bool block_convert(const struct reader *reader, const struct field *field
     if (field->type == FIELD_MAP) {
         return map_convert(reader, block->fields, members, object);
     }
-    unknown_warn(reader, block->fields, members);
-    if (!fields_convert(reader, block->fields, members, object)) {
+    if (!unknown_refuse(reader, block->fields, members) ||
+        !fields_convert(reader, block->fields, members, object)) {
         return false;
     }
     if (block == &nested_check && json_object_size(object) == 0) {
@@ -496,6 +501,11 @@ static bool field_convert(const struct reader *reader, const struct field *field
     }
     if (field->type == FIELD_UNSUPPORTED) {
         return fail(reader, hcl_line(node), "%.64s checks are not supported", key);
+    }
+    if (field->type == FIELD_SCOPE) {
+        const char *name = json_is_string(value) ? json_string_value(value) : "?";
+        return *name == '\0' || strcmp(name, "default") == 0 ||
+               fail(reader, hcl_line(node), "%.64s is not supported: only \"default\" exists", key);
     }
     if (field->type == FIELD_IGNORED) {
         warn(reader, hcl_line(node), "field \"%.64s\" is not supported and is ignored", key);

@@ -58,7 +58,7 @@ summary | grep -q '"cache-warm".*"passing"' || fail "$(summary)"
 says 0 'Deregistered check disk' deregister --file "$definitions/consul.d"
 [ -z "$(summary)" ] || fail "still registered: $(summary)"
 
-says 0 'standard input:2: unknown field "prot"' register --file - <<<$'service { name = "a"\nprot = 1 }'
+says 2 'standard input:2: unknown field "prot"' register --file - <<<$'service { name = "a"\nprot = 1 }'
 says 0 '"SidecarService":{"Port":2}' register --json --file - \
     <<<'service { name = "a" connect { sidecar_service { port = 2 } } }'
 says 1 '1 of 2 definitions succeeded' register --file - \
