@@ -10,10 +10,10 @@
 #include "api/conditions.h"
 #include "api/duration_hints.h"
 #include "api/error.h"
-#include "api/field_hints.h"
-#include "api/guards.h"
 #include "api/head.h"
 #include "api/idempotency_key.h"
+#include "api/input.h"
+#include "api/input_hints.h"
 #include "api/methods.h"
 #include "api/paging.h"
 #include "api/read_options.h"
@@ -110,8 +110,7 @@ static bool parameters_are_good(struct api_call *call, struct http_response *res
     return (call->route->finish_read == NULL || rest_check(call, response)) &&
            parameters_check(call, PARAMETERS_READ, response) && rest_check(call, response) &&
            parameters_check(call, call->route->parameters, response) &&
-           (call->fields_count == 0 ||
-            (guards_check(call, response) && paging_take(call, response)));
+           (call->fields_count == 0 || paging_take(call, response));
 }
 
 /* A fault is told before anybody waits for what would have been listed. */
@@ -163,30 +162,41 @@ static bool browser_check(const struct api_call *call, struct http_response *res
     return refusal == NULL;
 }
 
+/* Only the handler can tell, as for a transaction. */
+static bool may_read_or_write(const struct api_route *route)
+{
+    return route->method != HTTP_GET && route->finish_read != NULL;
+}
+
 static enum api_action handler_begin(struct api_call *call, const struct node_view *node,
                                      struct http_response *response)
 {
+    const struct api_route *route = call->route;
     struct rk_json_usage usage;
 
     usage.marks = NULL;
     call->body_usage = &usage;
     const enum api_action action =
-        call->route->begin == NULL ? API_READ : call->route->begin(call, node, response);
+        route->begin == NULL ? API_READ : route->begin(call, node, response);
     call->body_usage = NULL;
-    if (usage.marks == NULL && (call->request->body.size == 0 || call->route->has_raw_body)) {
-        return action;
-    }
     /* A handler that rejects a request stops parsing, so valid fields would look unused. */
     const bool is_stopped =
         call->wants_refresh || (call->access != NULL && call->access->why.size > 0);
+    const bool is_write = action != API_READ && route->method != HTTP_GET;
+    const bool has_body =
+        usage.marks != NULL || (call->request->body.size > 0 && !route->has_raw_body);
+    bool is_good = true;
     if (!is_stopped && (action != API_RESPOND || response->status == 200)) {
-        warning_check_body(call, &usage);
+        is_good = (!may_read_or_write(route) || input_check_head(call, is_write, response)) &&
+                  (!has_body || input_check_body(call, &usage, is_write, response));
     } else if (!is_stopped && usage.marks != NULL) {
         duration_hints_explain(&usage.root, response);
-        field_hints_explain(call, &usage, response);
+        input_hints_explain_rejection(route, &usage, response);
     }
-    rk_json_usage_done(&usage);
-    return action;
+    if (usage.marks != NULL) {
+        rk_json_usage_done(&usage);
+    }
+    return is_good ? action : API_RESPOND;
 }
 
 static enum api_action route_begin(struct api_call *call, const struct node_view *node,
@@ -198,10 +208,11 @@ static enum api_action route_begin(struct api_call *call, const struct node_view
     if (!is_admitted(call, node, response) || !browser_check(call, response) ||
         !idempotency_key_take(call, node, response) || !parameters_are_good(call, response) ||
         !conditions_check_head(call, response) || !filter_check(call, response) ||
-        !attribution_message_take(call, response)) {
+        !attribution_message_take(call, response) ||
+        !(may_read_or_write(route) ||
+          input_check_head(call, route->method != HTTP_GET, response))) {
         return API_RESPOND;
     }
-    warning_check_head(call);
     if (route->finish_read != NULL) {
         read_options_take(call, node);
         if (!cached_begin(call, node, response)) {

@@ -10,7 +10,7 @@
 #include "base/text/json_read.h"
 
 /* Parses the body. If it is not valid JSON, responds with 400 and returns false. Fields that the caller
- * does not look up cause a warning; see api/warning.h. */
+ * does not look up are unknown; see api/input.h. */
 RK_MUST_USE bool body_read(const struct api_call *call, struct http_response *response,
                            struct rk_json_value *ret);
 

@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "api/router.h"
-#include "api/warning.h"
 #include "base/array.h"
+#include "base/text/json_usage.h"
 #include "base/text/typed.h"
 #include "base/time_units.h"
 #include "statemachine/apps/apps.h"
@@ -125,24 +125,26 @@ void duration_hints_explain(const struct rk_json_value *body, struct http_respon
     }
 }
 
-static bool warn(void *context, const char *name, const struct rk_json_value *value)
+void duration_hints_mark_value(const struct rk_json_value *value)
 {
-    char text[WARNINGS_SIZE_MAX];
-
     if (is_tiny_number(value)) {
-        (void)snprintf(
-            text, sizeof(text),
-            "field \"%s\" has no unit, so it means nanoseconds: use a string such as \"30s\"",
-            name);
-        warning_add(context, text);
+        rk_json_mark_invalid(value,
+                             "has no unit, so it means nanoseconds: use a string such as \"30s\"");
     }
+}
+
+static bool mark(void *context, const char *name, const struct rk_json_value *value)
+{
+    (void)context;
+    (void)name;
+    duration_hints_mark_value(value);
     return false;
 }
 
-/* The other routes reject numbers, or read a small one as seconds. They are spared the search. */
-void duration_hints_warn(struct api_call *call, const struct rk_json_value *body)
+/* The other routes reject numbers, read a small one as seconds, or mark it as they parse it. */
+void duration_hints_mark(const struct api_call *call, const struct rk_json_value *body)
 {
-    if (call->route->is_of_acl || strstr(call->route->path, "/register") != NULL) {
-        (void)visit_durations(body, 0, warn, call);
+    if (call->route->is_of_acl) {
+        (void)visit_durations(body, 0, mark, NULL);
     }
 }

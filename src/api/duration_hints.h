@@ -15,7 +15,10 @@ bool duration_hints_append(struct rk_bytes value, struct rk_buf *text);
 /* For a request that its handler has rejected: appends a hint if the error names a duration that lacks a unit in `body`. */
 void duration_hints_explain(const struct rk_json_value *body, struct http_response *response);
 
-/* For an accepted request: warns about a JSON number that is too small to be meant as nanoseconds. */
-void duration_hints_warn(struct api_call *call, const struct rk_json_value *body);
+/* Marks a duration as invalid (base/text/json_usage.h) if it is a number that is too small to be meant as nanoseconds. */
+void duration_hints_mark_value(const struct rk_json_value *value);
+
+/* Does the same for each duration in an accepted ACL object. */
+void duration_hints_mark(const struct api_call *call, const struct rk_json_value *body);
 
 #endif

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "api/answer.h"
+#include "api/duration_hints.h"
 #include "api/name.h"
 #include "base/equal.h"
 #include "base/text/json_usage.h"
@@ -38,9 +39,11 @@ struct rk_json_value record_pick(const struct rk_json_value *object, const char 
     if (object->kind == RK_JSON_OBJECT) {
         rk_json_pick(object, names, 2, values);
     } else {
-        rk_json_mark_ignored(object);
+        rk_json_mark_invalid(object, "must be an object");
     }
-    return values[0].kind != RK_JSON_NULL || other_name == NULL ? values[0] : values[1];
+    const bool is_empty =
+        values[0].kind == RK_JSON_NULL || rk_bytes_equal_text(values[0].text, "\"\"");
+    return is_empty && values[1].kind != RK_JSON_NULL ? values[1] : values[0];
 }
 
 bool record_text_read(const struct rk_json_value *value, struct rk_buf *ret)
@@ -93,6 +96,7 @@ static bool duration_take(struct taking *taking, const struct rk_json_value *val
         if (rk_json_read_i64(value, &duration_ns) != RK_OK) {
             return record_taking_fault(taking, "must be a duration");
         }
+        duration_hints_mark_value(value);
     } else {
         if (!record_text_read(value, &taking->text)) {
             return record_taking_fault(taking, "must be a duration");

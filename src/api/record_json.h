@@ -1,6 +1,6 @@
 /* record_json.h -- parses a JSON object into a catalog record, as registry/fields.h describes it.
  *
- * Names are case-insensitive, a null counts as absent, and unknown members cause a warning (api/warning.h).
+ * Names are case-insensitive, a null counts as absent, and api/input.h handles unknown members.
  * A function that returns false has put the error in the response.
  *
  * Thread: the HTTP loop that owns the request.

@@ -30,11 +30,12 @@ struct api_route {
     const char *path; /* the full path or, with `rest`, its prefix including the final slash */
     struct api_needs needs;
     bool is_of_acl;        /* an ACL route: 401 with acl = off; writes need an up-to-date root */
-    bool has_raw_body;     /* the body is used without body_read(): api/warning.h */
+    bool has_raw_body;     /* the body is used without body_read(): api/input.h */
     bool takes_message;    /* a write that can change keys: api/attribution.h */
     bool takes_conditions; /* evaluates If-Match and If-None-Match: api/conditions.h */
     bool is_rescue;    /* ?stale accepts a token however long the node has been without a leader */
     bool is_heartbeat; /* the server names the protocol and the cluster in every response */
+    bool keeps_alive;  /* a renewal or a heartbeat, whose unknown input only causes a warning */
     bool is_self;      /* an explicit `agent` rule for PROXY_SELF_AGENT suffices too */
     /* The largest request body, in bytes. The default is BODY_IGNORED for GET, DELETE and `takes_get`. Otherwise it is
      * max-request-size with `has_raw_body`, 64 KiB with `finish_admin`, 256 KiB with `is_of_acl`, or 512 KiB. */
@@ -46,7 +47,7 @@ struct api_route {
     enum sm_topic_kind topic; /* the data that a blocking query watches, unless it is a key */
     enum api_data data;       /* the data on which a cached response depends */
     parameter_set parameters; /* the supported parameters; validated before `begin` */
-    /* Those of `parameters` that are validated but have no effect: api/warning.h. */
+    /* Those of `parameters` that are validated but have no effect: api/input.h. */
     parameter_set ignored;
     parameter_set selectors; /* those of `parameters` that affect only call->variant */
     const char *filter;      /* the fields that ?filter= may use (api/catalog/filter_shapes.h) */

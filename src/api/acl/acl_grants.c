@@ -5,7 +5,7 @@
 #include "api/app_access.h"
 #include "api/catalog/catalog_render.h"
 #include "api/extra.h"
-#include "api/warning.h"
+#include "base/text/json_usage.h"
 
 /* Parses one element of the array `member`. */
 typedef bool element_parser(struct acl_form *form, const struct rk_json_value *element);
@@ -92,8 +92,11 @@ static bool identity_add(struct acl_form *form, enum acl_identity_kind kind,
         .kind = kind, .name = rk_bytes_of(acl_word_of(name, word)), .datacenters = datacenters};
     const bool is_fixed = acl_identity_has_fixed_rules(kind);
 
-    if (is_fixed && identity.name.size > 0) {
-        warning_add(form->call, "a name does not limit builtin/dns or the builtin/nomad templates");
+    /* An update may send back a stored name, and a migration copies it from Consul, where it has no effect either. */
+    if (is_fixed && (form->item.create_index != 0 || form->call->parameters.keep_id)) {
+        rk_json_mark_ignored(name);
+    } else if (is_fixed) {
+        rk_json_mark_invalid(name, "does not limit builtin/dns or the builtin/nomad templates");
     }
     if (kind == ACL_APP_TEMPLATE) {
         if (!sm_app_name_is_valid(identity.name)) {

@@ -321,12 +321,12 @@ static void checks_finish(struct api_call *call, const struct sm_root *root,
 
 #define PARAMETERS_WRITE \
     (PARAMETERS_LOCAL | PARAMETERS_NAMESPACE | PARAMETER(pretty) | PARAMETER(host))
-#define CHECK_ROUTE(path_, takes_get_, parameters_, begin_, finish_)                        \
+#define CHECK_ROUTE(path_, takes_get_, keeps_alive_, parameters_, begin_, finish_)          \
     {                                                                                       \
         .method = HTTP_PUT, .takes_get = (takes_get_), .path = (path_),                     \
         .needs = NEEDS_TO_WRITE(SERVICE), .rest = "check", .rest_is_name = true,            \
         .rest_missing = "Missing check ID", .parameters = PARAMETERS_WRITE | (parameters_), \
-        .begin = (begin_), .finish_write = (finish_)                                        \
+        .keeps_alive = (keeps_alive_), .begin = (begin_), .finish_write = (finish_)         \
     }
 
 const struct api_route agent_check_routes[] = {
@@ -336,11 +336,12 @@ const struct api_route agent_check_routes[] = {
      .parameters = PARAMETERS_WRITE,
      .begin = check_register_begin,
      .finish_write = check_register_finish},
-    CHECK_ROUTE("/v1/agent/check/deregister/", true, 0, check_deregister_begin, known_finish),
-    CHECK_ROUTE("/v1/agent/check/pass/", true, PARAMETER(note), pass_begin, set_finish),
-    CHECK_ROUTE("/v1/agent/check/warn/", true, PARAMETER(note), warn_begin, set_finish),
-    CHECK_ROUTE("/v1/agent/check/fail/", true, PARAMETER(note), fail_begin, set_finish),
-    CHECK_ROUTE("/v1/agent/check/update/", false, 0, update_begin, set_finish),
+    CHECK_ROUTE("/v1/agent/check/deregister/", true, false, 0, check_deregister_begin,
+                known_finish),
+    CHECK_ROUTE("/v1/agent/check/pass/", true, true, PARAMETER(note), pass_begin, set_finish),
+    CHECK_ROUTE("/v1/agent/check/warn/", true, true, PARAMETER(note), warn_begin, set_finish),
+    CHECK_ROUTE("/v1/agent/check/fail/", true, true, PARAMETER(note), fail_begin, set_finish),
+    CHECK_ROUTE("/v1/agent/check/update/", false, true, 0, update_begin, set_finish),
     {.method = HTTP_GET,
      .path = "/v1/agent/checks",
      .needs = NEEDS_FOR_EACH_AND(SERVICE, NODE),

@@ -18,6 +18,8 @@
 #include "api/read_options.h"
 #include "api/request.h"
 #include "api/router.h"
+#include "base/equal.h"
+#include "base/text/json_usage.h"
 
 enum { HASH_TEXT_SIZE = 17 };
 
@@ -25,9 +27,16 @@ enum { HASH_TEXT_SIZE = 17 };
 
 static bool name_check(const struct rk_json_value *body, struct http_response *response)
 {
-    const struct rk_json_value name = record_pick(body, "Name", NULL);
+    static const char *const names[] = {"Name", "Service"};
+    struct rk_json_value values[2];
 
-    if (name.kind != RK_JSON_NULL && name.text.size > sizeof("\"\"") - 1) {
+    /* A client that sends back an instance that it has read has the name in both fields. */
+    rk_json_pick(body, names, 2, values);
+    if (!rk_bytes_equal(values[0].text, values[1].text)) {
+        rk_json_mark_invalid(&values[1],
+                             "belongs to the catalog API: here, the service's name is in \"Name\"");
+    }
+    if (values[0].kind != RK_JSON_NULL && values[0].text.size > sizeof("\"\"") - 1) {
         return true;
     }
     answer_text(response, 400, "Missing service name");

@@ -335,10 +335,9 @@ void app_control_finish(struct api_call *call, const struct sm_result *result,
     }
 }
 
-/* The body is ignored without a warning, so that an alert's webhook can call these routes. */
 #define CONTROL(more_parameters)                                                                \
     .parameters = PARAMETERS_LOCAL | PARAMETER(pretty) | PARAMETER(expect) | (more_parameters), \
-    .has_raw_body = true, .body_limit = BODY_IGNORED, .finish_write = app_control_finish
+    .body_limit = BODY_IGNORED, .finish_write = app_control_finish
 
 const struct api_route app_control_routes[] = {
     {.method = HTTP_PUT,
@@ -349,11 +348,13 @@ const struct api_route app_control_routes[] = {
     {.method = HTTP_PUT,
      APP_PATH("/v1/apps/abort/"),
      .needs = NEEDS_TO_WRITE(APP),
+     .has_raw_body = true, /* an alert's webhook sends one */
      .begin = abort_begin,
      CONTROL(0)},
     {.method = HTTP_POST,
      APP_PATH("/v1/apps/abort/"),
      .needs = NEEDS_TO_WRITE(APP),
+     .has_raw_body = true, /* an alert's webhook sends one */
      .begin = abort_begin,
      CONTROL(0)},
     {.method = HTTP_PUT,

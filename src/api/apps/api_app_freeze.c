@@ -207,8 +207,8 @@ static void write_finish(struct api_call *call, const struct sm_result *result,
     }
 }
 
-#define FREEZE_WRITE                                                                              \
-    .path = "/v1/apps/freeze/", .rest = "app-prefix", .rest_is_name = true, .has_raw_body = true, \
+#define FREEZE_WRITE                                                        \
+    .path = "/v1/apps/freeze/", .rest = "app-prefix", .rest_is_name = true, \
     .body_limit = BODY_IGNORED, .finish_write = write_finish
 
 const struct api_route app_freeze_routes[] = {

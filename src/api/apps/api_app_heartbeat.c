@@ -368,6 +368,7 @@ const struct api_route app_heartbeat_routes[] = {
      .needs = NEEDS_TO_WRITE(SERVICE),
      .body_limit = RK_REQUEST_SIZE_MAX, /* long texts are truncated, not rejected */
      .is_heartbeat = true,
+     .keeps_alive = true,
      .parameters = PARAMETERS_LOCAL | PARAMETER(pretty) | PARAMETER(wait_ns),
      .begin = heartbeat_begin,
      .finish_write = write_finish,

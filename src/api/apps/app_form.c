@@ -11,6 +11,7 @@
 #include "api/warning.h"
 #include "base/array.h"
 #include "base/equal.h"
+#include "base/text/json_usage.h"
 #include "base/text/parse.h"
 #include "base/time_units.h"
 #include "base/utf8.h"

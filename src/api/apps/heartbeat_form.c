@@ -211,6 +211,5 @@ bool heartbeat_form_parse(struct heartbeat_form *form)
            number_take(form, &fields[RESTARTS], "Restarts", false, &beat->restarts) &&
            app_form_id(&form->base, &fields[RECEIVED], "Received", &beat->received) &&
            health_take(form, fields) && ttl_take(form, &fields[TTL]) &&
-           check_take(form, &fields[CHECK]) && traffic_take(form, &fields[TRAFFIC]) &&
-           app_form_has_only_known_fields(&form->base);
+           check_take(form, &fields[CHECK]) && traffic_take(form, &fields[TRAFFIC]);
 }

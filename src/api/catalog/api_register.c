@@ -5,10 +5,8 @@
 #include "api/access.h"
 #include "api/answer.h"
 #include "api/body.h"
-#include "api/catalog/catalog_view.h"
 #include "api/catalog/node_alias.h"
 #include "api/catalog/registration.h"
-#include "api/guesses.h"
 #include "api/propose.h"
 #include "api/request.h"
 #include "api/router.h"
@@ -167,7 +165,7 @@ static enum api_action register_begin(struct api_call *call, const struct node_v
     const struct rk_json_value skip = record_pick(&body, "SkipNodeUpdate", NULL);
     const struct registry_registration options = {.has_node = !is_true(&skip)};
     if (skip.kind != RK_JSON_NULL && skip.kind != RK_JSON_BOOL) {
-        rk_json_mark_ignored(&skip);
+        rk_json_mark_invalid(&skip, "must be true or false");
     }
     registration_init(&registration, response);
     registration.is_of_catalog = true;
@@ -230,26 +228,6 @@ static bool target_take(const struct rk_json_value *body, struct sm_command_dere
            record_fault(response, "the ID", "is too long");
 }
 
-/* A misnamed ServiceID or CheckID must not remove the whole node. A caller who may not remove it learns nothing of it. */
-static bool extent_check(struct api_call *call, const struct rk_json_value *body,
-                         const struct sm_command *command, struct http_response *response)
-{
-    const struct rk_bytes name = command->deregister.node;
-    struct catalog_node node;
-
-    if (command->deregister.kind != REGISTRY_NODE || !propose_is_authorized(call, command)) {
-        return true;
-    }
-    const bool exists = catalog_node_get(call->root, name, &node);
-    if (!guess_removal_means_part(call, body, name, exists ? &node.item : NULL)) {
-        return true;
-    }
-    answer_text(response, 400,
-                "An unknown field or parameter seems to name an instance or a check: use ServiceID "
-                "or CheckID in the body, or send only Node to remove the whole node");
-    return false;
-}
-
 static enum api_action deregister_begin(struct api_call *call, const struct node_view *node,
                                         struct http_response *response)
 {
@@ -272,10 +250,8 @@ static enum api_action deregister_begin(struct api_call *call, const struct node
         /* On outdated data, an address could stand for the wrong machine. */
         if (node_alias_applies(call->root, rk_buf_bytes(&name)) && api_waits_for_refresh(call)) {
             action = API_READ;
-        } else if (extent_check(call, &body, &command, response)) {
-            action = call->wants_refresh
-                         ? API_READ
-                         : propose(call, &command, command.deregister.node.size + id.size);
+        } else {
+            action = propose(call, &command, command.deregister.node.size + id.size);
         }
     }
     access_set_node_alias(call->access, (struct rk_bytes){.size = 0});

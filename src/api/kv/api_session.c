@@ -302,6 +302,19 @@ static bool exact_take(struct creation *creation, const struct rk_json_value *va
     return true;
 }
 
+static bool is_default_checks(const struct rk_json_value *list)
+{
+    struct rk_json_walk walk;
+    struct rk_json_value check;
+
+    if (list->kind != RK_JSON_ARRAY) {
+        return false;
+    }
+    rk_json_walk_begin(&walk, list);
+    return rk_json_walk_element(&walk, &check) && check.kind == RK_JSON_TEXT &&
+           rk_json_name_is(check.text, "serfHealth") && !rk_json_walk_element(&walk, &check);
+}
+
 /* As in Consul, either list replaces the default, both apply, and an empty or null Checks means no checks at all. */
 static bool node_checks_take(struct creation *creation, const struct rk_json_value *checks,
                              const struct rk_json_value *node_checks)
@@ -316,7 +329,10 @@ static bool node_checks_take(struct creation *creation, const struct rk_json_val
         return false;
     }
     if (rk_json_is_given(checks) && record->checks_count == 0) {
-        rk_json_mark_ignored(node_checks);
+        if (!is_default_checks(node_checks)) {
+            rk_json_mark_invalid(node_checks,
+                                 "has no effect beside an empty Checks: leave Checks out");
+        }
         return true;
     }
     /* Clients that support old and new Consul versions send the same list twice. */
@@ -555,6 +571,7 @@ const struct api_route session_routes[] = {
      .rest = "session",
      .rest_is_key = true,
      .rest_missing = "Missing session",
+     .keeps_alive = true,
      .parameters = PARAMETERS_WRITE,
      .begin = session_renew_begin,
      .finish_write = session_renew_finish},

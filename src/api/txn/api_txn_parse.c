@@ -1,7 +1,6 @@
 #include <string.h>
 
 #include "api/body.h"
-#include "api/guesses.h"
 #include "api/request.h"
 #include "api/txn/api_txn.h"
 #include "api/txn/api_txn_registry.h"
@@ -183,37 +182,42 @@ static bool key_take(struct txn_parser *parser, const struct rk_json_value *text
     return !is_given || ret->size > 0 || op_fault(parser, "Key must not consist only of slashes");
 }
 
-enum { VERB, KEY, KEY_BYTES, VALUE, FLAGS, INDEX, SESSION, TTL, MEMBERS_COUNT };
+enum { VERB, KEY, KEY_BYTES, VALUE, FLAGS, INDEX, SESSION, TTL, MODIFIED, CREATED, MEMBERS_COUNT };
 
-static const char *const member_names[MEMBERS_COUNT] = {"Verb",  "Key",   "KeyBytes", "Value",
-                                                        "Flags", "Index", "Session",  "TTL"};
+static const char *const member_names[MEMBERS_COUNT] = {
+    "Verb",  "Key",     "KeyBytes", "Value",       "Flags",
+    "Index", "Session", "TTL",      "ModifyIndex", "CreateIndex"};
 
-/* For example, `set` with an Index writes unconditionally. */
-static void mark_unused_by_verb(const struct rk_json_value *object,
-                                const struct rk_json_value values[MEMBERS_COUNT], struct txn_op *op)
+/* A verb that ignores an Index or a Session would write unconditionally. */
+static void mark_unused_by_verb(const struct rk_json_value values[MEMBERS_COUNT],
+                                const struct txn_op *op)
 {
+    static const char index_fault[] =
+        "guards nothing here: use the field Index with the verb cas, delete-cas or check-index";
     const enum sm_kv_verb verb = op->op.verb;
     const bool locks = verb == SM_KV_LOCK || verb == SM_KV_UNLOCK;
-    const bool stores = locks || verb == SM_KV_SET || verb == SM_KV_CAS;
-    const bool is_used[MEMBERS_COUNT] = {
-        [VALUE] = stores,
-        [FLAGS] = stores,
-        [INDEX] = verb == SM_KV_CAS || verb == SM_KV_DELETE_CAS || verb == SM_KV_CHECK_INDEX,
-        [SESSION] = locks || verb == SM_KV_CHECK_SESSION,
-    };
 
-    op->lacks_value = stores && !rk_json_is_given(&values[VALUE]) && rk_json_has_unused(object);
-    for (uint32_t i = VALUE; i <= SESSION; i++) {
-        if (!is_used[i]) {
-            rk_json_mark_ignored(&values[i]);
-        }
+    if (!locks && verb != SM_KV_SET && verb != SM_KV_CAS) {
+        rk_json_mark_ignored(&values[VALUE]);
+        rk_json_mark_ignored(&values[FLAGS]);
+    }
+    if (op->op.index != 0 && verb != SM_KV_CAS && verb != SM_KV_DELETE_CAS &&
+        verb != SM_KV_CHECK_INDEX) {
+        rk_json_mark_invalid(&values[INDEX], index_fault);
+    }
+    /* With a CreateIndex, it is part of an entry that the client has read and sends back. */
+    if (op->op.index == 0 && !rk_json_is_given(&values[CREATED])) {
+        rk_json_mark_invalid(&values[MODIFIED], index_fault);
+    }
+    if (op->op.has_session && !locks && verb != SM_KV_CHECK_SESSION) {
+        rk_json_mark_invalid(&values[SESSION],
+                             "guards nothing here: add an operation with the verb check-session");
     }
 }
 
 static bool members_take(struct txn_parser *parser,
                          const struct rk_json_value values[MEMBERS_COUNT], struct txn_op *op)
 {
-    /* What the caller counts on may not be left out in silence; other names only cause a warning. */
     if (values[TTL].kind != RK_JSON_NULL) {
         return op_fault(parser, "TTL is not supported in a transaction");
     }
@@ -268,15 +272,6 @@ static bool op_finish(struct txn_parser *parser, struct txn_op *op)
         request_session_id(op->session, &op->op.session);
     }
     return true;
-}
-
-/* Without a Key, delete-tree empties the store, so a misnamed Key must not be ignored. */
-static bool extent_check(struct txn_parser *parser, const struct rk_json_value *object,
-                         const struct txn_op *op)
-{
-    return op->op.verb != SM_KV_DELETE_TREE || op->op.key.size > 0 ||
-           !guess_object_has(object, GUESS_PREFIX, true) ||
-           op_fault(parser, "Key is missing, and an unknown field seems to name the prefix");
 }
 
 /* The operation on a key. What Go's client says of other kinds is null; anything else in there would be
@@ -342,11 +337,10 @@ bool txn_parser_next(struct txn_parser *parser, struct txn_op *ret)
                    : op_fault(parser, "only KV, Node, Service and Check operations are supported");
     }
     rk_json_pick(&inner, member_names, MEMBERS_COUNT, values);
-    if (!members_take(parser, values, ret) || !op_finish(parser, ret) ||
-        !extent_check(parser, &inner, ret)) {
+    if (!members_take(parser, values, ret) || !op_finish(parser, ret)) {
         return false;
     }
-    mark_unused_by_verb(&inner, values, ret);
+    mark_unused_by_verb(values, ret);
     parser->op++;
     return true;
 }

@@ -5,7 +5,6 @@
 #include "api/answer.h"
 #include "api/catalog/catalog_render.h"
 #include "api/catalog/registration.h"
-#include "api/guesses.h"
 #include "base/array.h"
 #include "base/assert.h"
 #include "base/equal.h"
@@ -191,14 +190,6 @@ bool txn_registered_take(const char *kind_name, const struct rk_json_value *oper
     }
     if (ret->op.verb == SM_KV_SET) {
         return true;
-    }
-    if (kind == REGISTRY_NODE && ret->op.verb != SM_REGISTRY_GET && !sets(ret->op.verb) &&
-        node.size > 0 &&
-        (guess_object_has(operation, GUESS_PART, false) ||
-         guess_object_has(&object, GUESS_PART, false))) {
-        return record_fault(
-            response, "an unknown field",
-            "seems to name an instance or a check, but a Node operation deletes the whole node");
     }
     rk_buf_init(&id, ID_SIZE_MAX);
     const bool is_good = index_take(&object, &ret->op.index, response) &&

@@ -9,7 +9,9 @@
 #include "base/limits.h"
 
 /* Request headers. */
-#define PROXY_HEADER             "X-Raftkv-Proxy" /* also keeps a proxy from calling itself in a loop */
+#define PROXY_HEADER "X-Raftkv-Proxy" /* also keeps a proxy from calling itself in a loop */
+#define PROXY_RELAYED_HEADER \
+    "X-Raftkv-Relayed" /* the request is a client's, and not the proxy's own */
 #define PROXY_NODE_HEADER        "X-Raftkv-Node"        /* the name of the caller's machine */
 #define PROXY_MAINTENANCE_HEADER "X-Raftkv-Maintenance" /* registers an instance in maintenance */
 #define PROXY_QUEUE_HEADER \

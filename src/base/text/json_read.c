@@ -239,10 +239,14 @@ void rk_json_pick(const struct rk_json_value *object, const char *const *names, 
         while (i < count && !rk_json_name_is(name, names[i])) {
             i++;
         }
-        has_others = has_others || i == count || rk_json_is_given(&ret[i]);
-        if (i < count) {
-            ret[i] = value;
+        if (i == count) {
+            has_others = true;
+            continue;
         }
+        if (rk_json_is_given(&ret[i])) {
+            rk_json_mark_ignored(&ret[i]); /* the last value counts */
+        }
+        ret[i] = value;
     }
     if (object->usage != NULL) {
         rk_json_mark_searched(object, has_others);

@@ -25,6 +25,7 @@ void rk_json_usage_begin(struct rk_json_usage *usage, struct rk_json_value *root
     root->usage = usage;
     usage->root = *root;
     usage->may_have_unused = false;
+    usage->invalid = NULL;
     usage->marks = rk_heap_zalloc(root->text.size / MARKS_PER_BYTE + 1, 1);
 }
 
@@ -155,6 +156,27 @@ static bool is_zero(const struct rk_json_value *value)
     return false;
 }
 
+bool rk_json_text_is_zero(struct rk_bytes text)
+{
+    struct rk_json_value value;
+    struct rk_json_fault fault;
+
+    while (text.size > 0 && text.data[text.size - 1] <= ' ') {
+        text.size--;
+    }
+    return text.size == 0 || (rk_json_read(text, &value, &fault) == RK_OK && is_zero(&value));
+}
+
+void rk_json_mark_invalid(const struct rk_json_value *field, const char *fault)
+{
+    if (field->kind != RK_JSON_NULL && field->usage != NULL && field->usage->invalid == NULL &&
+        !is_zero(field)) {
+        field->usage->invalid = field->text.data;
+        field->usage->fault = fault;
+    }
+    rk_json_mark_ignored(field);
+}
+
 static bool is_one_of(struct rk_bytes name, const char *const *names)
 {
     while (*names != NULL && !rk_json_name_is(name, *names)) {
@@ -233,16 +255,27 @@ static void append_path(const struct place *place, struct rk_buf *path)
 }
 
 static bool report(const struct search *search, const struct place *place,
-                   const struct rk_json_value *value)
+                   const struct rk_json_value *value, bool is_echo)
 {
+    const struct place *named = place->parent;
     struct rk_buf path;
 
     rk_buf_init(&path, PATH_SIZE_MAX);
     append_path(place, &path);
     rk_buf_append_byte(&path, '\0');
     RK_ASSERT(!path.overflowed);
+    while (named != NULL && named->name.size == 0) {
+        named = named->parent;
+    }
     const struct rk_json_unused field = {
-        .path = (const char *)path.data, .name = place->name, .value = *value};
+        .path = (const char *)path.data,
+        .name = place->name,
+        .object_name = named != NULL ? named->name : (struct rk_bytes){.size = 0},
+        .value = *value,
+        .fault = value->text.data == value->usage->invalid ? value->usage->fault : NULL,
+        .is_tolerated = marks_of(value, 0) != 0 || is_zero(value),
+        .is_echo = is_echo,
+    };
     const bool continues = search->visit(search->context, &field);
     rk_buf_done(&path);
     return continues;
@@ -262,15 +295,17 @@ static bool search_in(const struct search *search, const struct rk_json_value *p
     rk_json_walk_begin(&walk, parent);
     for (; continues && next_child(&walk, parent, &place.name, &child); place.index++) {
         const unsigned marks = marks_of(&child, 0);
-        if ((parent_marks & MARK_SEARCHED) != 0 && marks != MARK_USED) {
-            const bool reports_zero = (parent_marks & MARK_HAS_DEFAULTS) != 0 && marks == 0;
-            if (!knows_origin && is_derived(place.name)) {
-                is_echo = was_read_from_server(parent);
-                knows_origin = true;
+        if (child.text.data == child.usage->invalid) {
+            continues = report(search, &place, &child, false);
+        } else if ((parent_marks & MARK_SEARCHED) != 0 && marks != MARK_USED) {
+            if (is_harmless(place.name, &child,
+                            (parent_marks & MARK_HAS_DEFAULTS) != 0 && marks == 0)) {
+                continue;
             }
-            continues = (is_echo && is_derived(place.name)) ||
-                        is_harmless(place.name, &child, reports_zero) ||
-                        report(search, &place, &child);
+            is_echo = knows_origin ? is_echo : was_read_from_server(parent);
+            knows_origin = true;
+            continues =
+                (is_echo && is_derived(place.name)) || report(search, &place, &child, is_echo);
         } else if (is_container(&child)) {
             continues = search_in(search, &child, &place);
         }

@@ -16,8 +16,10 @@
 /* Zero-initialize before the first use. */
 struct rk_json_usage {
     struct rk_json_value root;
-    uint8_t *marks;       /* owned; two bits for each byte of root.text */
-    bool may_have_unused; /* false spares the search */
+    uint8_t *marks;         /* owned; two bits for each byte of root.text */
+    bool may_have_unused;   /* false spares the search */
+    const uint8_t *invalid; /* the start of the first invalid value, or NULL */
+    const char *fault;
 };
 
 /* Tracks `root` and every value that is later taken from it. Forgets any earlier document. */
@@ -31,6 +33,10 @@ void rk_json_mark_used(const struct rk_json_value *field);
 /* Reports the field as unused even though it was picked. Does nothing for an absent or untracked value. */
 void rk_json_mark_ignored(const struct rk_json_value *field);
 
+/* The same for a field that must not be ignored, unless its value is zero. `fault` is static, and completes a sentence about the
+ * field. Only one such field of a document is reported with its fault. */
+void rk_json_mark_invalid(const struct rk_json_value *field, const char *fault);
+
 /* Declares that some fields of the object have a default other than zero. Misspelling such a field changes the result
  * even if its value is zero, so unknown fields of this object are reported unless they are null or "". */
 void rk_json_mark_has_defaults(const struct rk_json_value *object);
@@ -38,7 +44,11 @@ void rk_json_mark_has_defaults(const struct rk_json_value *object);
 struct rk_json_unused {
     const char *path;     /* such as `Checks[1].Intervall`; escaped by rk_json_append_name() */
     struct rk_bytes name; /* with its quotes, for rk_json_name_is() */
+    struct rk_bytes object_name; /* likewise, of the nearest field around it; empty at the top */
     struct rk_json_value value;
+    const char *fault; /* from rk_json_mark_invalid(), or NULL */
+    bool is_tolerated; /* the parser knows the field, or its value is zero */
+    bool is_echo;      /* its object was read from a server */
 };
 
 /* Calls `visit` for each unused field, in document order, until it returns false. Skips the fields that Consul's
@@ -52,6 +62,9 @@ void rk_json_usage_visit(const struct rk_json_usage *usage,
 
 /* Whether rk_json_usage_visit() would find a field in this object. False if the object is not tracked. */
 bool rk_json_has_unused(const struct rk_json_value *object);
+
+/* Whether `text` is blank, or is JSON with only zero values. */
+bool rk_json_text_is_zero(struct rk_bytes text);
 
 /* Appends a name that a user wrote, in a form that is safe for a header, a log or a terminal. Bytes other than
  * letters, digits and `_-./` become \xNN. The name ends in "..." after 40 bytes, and also where a secret may have

@@ -234,6 +234,9 @@ bool proxy_fetch_start(struct proxy_fetcher *fetcher, struct proxy_fetch *fetch,
     fetch->is_write = request != NULL && (request->is_write || request->own_key[0] != '\0');
     fetch->headers = curl_slist_append(request != NULL ? proxy_request_headers(request) : NULL,
                                        PROXY_HEADER ": " PACKAGE_VERSION);
+    if (request != NULL && request->own_host == NULL) {
+        fetch->headers = curl_slist_append(fetch->headers, PROXY_RELAYED_HEADER ": 1");
+    }
     rk_buf_init(&url, UINT32_MAX);
     rk_buf_printf(&url, "%s%s%c", node, target, '\0');
     curl_easy_setopt(easy, CURLOPT_URL, (const char *)url.data);

@@ -1,5 +1,6 @@
 #!/bin/bash
-# A warning about ignored input reaches the client and the command line, and is logged at a limited rate.
+# A write with unknown input is refused. A warning about other ignored input reaches the client and the command line, and is
+# logged at a limited rate.
 # tests/unit/api/test_api_audit.c covers which input causes a warning.
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
@@ -7,8 +8,17 @@
 cluster_new 1
 cluster_start
 
+http PUT "$(url 1)/v1/kv/k?flgas=hunter2" -d v
+expect_status 400
+put 1 k v
+head -c 20000 /dev/zero | tr '\0' x >"$WORK/large"
+http DELETE "$(url 1)/v1/kv/k" --data-binary "@$WORK/large"
+expect_status 400
+http DELETE "$(url 1)/v1/kv/absent" -d '{}'
+expect_status 200
+
 for _ in 1 2 3; do
-    http PUT "$(url 1)/v1/kv/k?flgas=hunter2" -d v
+    http GET "$(url 1)/v1/kv/k?flgas=hunter2"
     expect_status 200
     [ "$(header X-Raftkv-Warning)" = 'parameter "flgas" is ignored' ] || fail "headers: $HEADERS"
 done
@@ -25,7 +35,7 @@ wait "$first" "$second"
 grep -q 'X-Raftkv-Warning: parameter "rwa"' "$WORK/misspelled" || fail "$(<"$WORK/misspelled")"
 grep -q X-Raftkv-Warning "$WORK/correct" && fail "$(<"$WORK/correct")"
 
-echo '[{"KV": {"Verb": "set", "Key": "k", "vaule": "hunter2"}}]' |
+echo '[{"KV": {"Verb": "get", "Key": "k", "vaule": "hunter2"}}]' |
     "$RK_BUILD/raftkv" --addr "$(url 1)" txn - >/dev/null 2>"$WORK/stderr" || fail "txn failed"
 grep -qF 'raftkv: warning: field "[0].KV.vaule" is ignored' "$WORK/stderr" || fail "$(<"$WORK/stderr")"
 

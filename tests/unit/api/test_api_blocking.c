@@ -61,9 +61,9 @@ END_TEST
 
 START_TEST(write_never_waits)
 {
-    put("/v1/kv/k?index=5&wait=1s", "x");
+    put("/v1/kv/k?wait=1s", "x");
     ck_assert_int_eq(harness.answer.topic_kind, SM_TOPIC_NONE);
-    expect("DELETE", "/v1/kv/k?index=5&wait=1s", "", 200, "true");
+    expect("DELETE", "/v1/kv/k?wait=1s", "", 200, "true");
 }
 END_TEST
 

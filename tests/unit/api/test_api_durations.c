@@ -62,12 +62,11 @@ START_TEST(refusal_names_a_missing_unit)
 }
 END_TEST
 
-START_TEST(small_number_is_accepted_as_nanoseconds_with_a_warning)
+START_TEST(number_of_less_than_a_millisecond_is_refused)
 {
-    expect("PUT", REGISTER, "{\"Name\":\"a\",\"Check\":{\"ttl\":30}}", 200, "");
-    ck_assert_pstr_eq(
-        header("X-Raftkv-Warning"),
-        "field \"TTL\" has no unit, so it means nanoseconds: use a string such as \"30s\"");
+    expect("PUT", REGISTER, "{\"Name\":\"a\",\"Check\":{\"ttl\":30}}", 400,
+           "The field \"Check.ttl\" has no unit, so it means nanoseconds: use a string such as "
+           "\"30s\"");
     expect("PUT", REGISTER, "{\"Name\":\"a\",\"Check\":{\"TTL\":30000000000,\"Timeout\":0}}", 200,
            "");
     ck_assert_pstr_eq(header("X-Raftkv-Warning"), NULL);
@@ -79,5 +78,5 @@ TEST_SUITE(api_durations)
     tcase_add_checked_fixture(tcase, harness_open, harness_close);
     tcase_add_loop_test(tcase, refusal_names_a_missing_unit, 0,
                         sizeof(refusals) / sizeof(refusals[0]));
-    tcase_add_test(tcase, small_number_is_accepted_as_nanoseconds_with_a_warning);
+    tcase_add_test(tcase, number_of_less_than_a_millisecond_is_refused);
 }

@@ -41,7 +41,7 @@ START_TEST(other_request_under_the_same_token_is_422)
     expect("PUT", "/v1/kv/n", "2", 422, "Idempotency-Key was used for another request");
     ck_assert_str_eq(header("X-Raftkv-Outcome"), "not-done");
     expect("PUT", "/v1/kv/n?flags=1", "1", 422, "Idempotency-Key was used for another request");
-    expect("DELETE", "/v1/kv/n", "1", 422, "Idempotency-Key was used for another request");
+    expect("DELETE", "/v1/kv/n", "", 422, "Idempotency-Key was used for another request");
     token(NULL);
     ck_assert_str_eq(get("/v1/kv/n?raw")->body, "1");
 }

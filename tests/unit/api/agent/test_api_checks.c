@@ -67,8 +67,8 @@ START_TEST(script_that_is_kept_is_critical_whatever_was_said)
 {
     harness.options.keeps_script_checks = true;
     does(REGISTER, "{\"Name\":\"s\",\"Check\":{\"TTL\":\"1h\",\"Status\":\"passing\"}}");
-    does(REGISTER,
-         "{\"Name\":\"s\",\"Check\":{\"Args\":[\"true\"],\"Interval\":10,\"Status\":\"passing\"}}");
+    does(REGISTER, "{\"Name\":\"s\",\"Check\":{\"Args\":[\"true\"],\"Interval\":\"10s\",\"Status\":"
+                   "\"passing\"}}");
     ck_assert(get_has("/v1/health/state/critical", "Script and Docker checks are never run"));
 }
 END_TEST
@@ -113,7 +113,7 @@ START_TEST(walk_that_is_interrupted_by_changes_misses_none)
     for (int i = 0; i < 3 * COUNT; i++) {
         const int n = 1 + (int)rk_prng_below(&prng, COUNT);
         (void)snprintf(body, sizeof(body),
-                       "{\"Name\":\"s%d\",\"Check\":{\"TTL\":%d,\"Notes\":\"%d\"}}", n, n, i);
+                       "{\"Name\":\"s%d\",\"Check\":{\"TTL\":\"%dns\",\"Notes\":\"%d\"}}", n, n, i);
         does(REGISTER, body);
         changed[n] = harness.index;
         while (rk_prng_below(&prng, 2) == 0 && take_change(&changes, seen)) {

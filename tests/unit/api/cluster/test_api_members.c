@@ -277,7 +277,7 @@ static const struct {
     const char *answer;
 } autopilot_held[] = {
     {"{}", "true"},
-    {"{\"cleanupdeadservers\":false,\"MinQuorum\":0,\"Other\":1,\"ModifyIndex\":9}", "true"},
+    {"{\"cleanupdeadservers\":false,\"MinQuorum\":0,\"Other\":0,\"ModifyIndex\":9}", "true"},
     {"{\"LastContactThreshold\":\"0.4s\",\"ServerStabilizationTime\":\"0\"}", "true"},
     {"{\"LastContactThreshold\":400000000,\"RedundancyZoneTag\":\"\"}", "true"},
     {"{\"CleanupDeadServers\":null}", "true"},

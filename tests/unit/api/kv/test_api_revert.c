@@ -59,32 +59,24 @@ START_TEST(false_recurse_previews_reverts_and_erases_one_key)
 }
 END_TEST
 
-#define IS_FLAG   "parameter \"recurse\" is a flag, so it is enabled whatever its value"
-#define IS_FOLDER "parameter \"recurse\" is false, so the keys below this folder are not affected"
-
 static const struct {
     const char *method;
     const char *target;
-    const char *warning;
+    uint32_t status;
 } recursions[] = {
-    {"DELETE", "/v1/kv/app/?recurse=flase", IS_FLAG},
-    {"DELETE", "/v1/history/kv/app/?recurse=nil", IS_FLAG},
-    {"PUT", "/v1/history/revert/app/?to=5&recurse=false%20", IS_FLAG},
-    {"GET", "/v1/history/revert/app/?to=5&recurse=flase", IS_FLAG},
-    {"DELETE", "/v1/kv/app/?recurse=Yes", NULL},
-    {"DELETE", "/v1/kv/app/?recurse=", NULL},
-    {"GET", "/v1/kv/app/?recurse=flase", NULL},
-    {"DELETE", "/v1/history/kv/app/?recurse=false", IS_FOLDER},
-    {"PUT", "/v1/history/revert/app/?to=5&recurse=0", IS_FOLDER},
-    {"DELETE", "/v1/history/kv/app/same?recurse=false", NULL},
-    {"DELETE", "/v1/kv/app/?recurse=false",
-     "the keys below this folder remain: add ?recurse to delete them"},
+    {"DELETE", "/v1/kv/app/?recurse=flase", 400},
+    {"DELETE", "/v1/history/kv/app/?recurse=nil", 400},
+    {"PUT", "/v1/history/revert/app/?to=5&recurse=false%20", 400},
+    {"DELETE", "/v1/kv/app/?recurse=Yes", 200},
+    {"DELETE", "/v1/kv/app/?recurse=", 200},
+    {"GET", "/v1/kv/app/?recurse=flase", 200},
+    {"DELETE", "/v1/history/kv/app/same?recurse=false", 200},
 };
 
-START_TEST(doubtful_recurse_causes_a_warning)
+START_TEST(write_with_a_doubtful_recurse_is_refused)
 {
-    ck_assert_uint_eq(send_text(recursions[_i].method, recursions[_i].target, "")->status, 200);
-    ck_assert_pstr_eq(header("X-Raftkv-Warning"), recursions[_i].warning);
+    ck_assert_uint_eq(send_text(recursions[_i].method, recursions[_i].target, "")->status,
+                      recursions[_i].status);
 }
 END_TEST
 
@@ -257,7 +249,7 @@ TEST_SUITE(api_revert)
     tcase_add_checked_fixture(tcase, changed_open, harness_close);
     tcase_add_test(tcase, revert_does_what_its_plan_shows);
     tcase_add_test(tcase, false_recurse_previews_reverts_and_erases_one_key);
-    tcase_add_loop_test(tcase, doubtful_recurse_causes_a_warning, 0, COUNT(recursions));
+    tcase_add_loop_test(tcase, write_with_a_doubtful_recurse_is_refused, 0, COUNT(recursions));
     tcase_add_test(tcase, revert_without_recurse_changes_one_key);
     tcase_add_loop_test(tcase, write_after_the_plan_fails_the_revert, 0, 4);
     tcase_add_test(tcase, atomic_revert_writes_up_to_32_mib);

@@ -35,7 +35,8 @@ static struct text target(const char *before, struct text id)
 static void expect_for(const char *method, const char *before, struct text id, uint32_t status,
                        const char *expected)
 {
-    expect(method, target(before, id).text, "x", status, expected);
+    expect(method, target(before, id).text, strchr(before, '?') != NULL ? "x" : "", status,
+           expected);
 }
 
 static bool info_has(struct text id, const char *part)

@@ -254,31 +254,15 @@ START_TEST(misnamed_prefix_does_not_empty_the_store)
 {
     (void)put("/v1/kv/other", "v");
     expect_containing("PUT", "/v1/txn", "[{\"KV\":{\"Verb\":\"delete-tree\",\"Prefix\":\"t/\"}}]",
-                      400, "Key is missing");
+                      400, "Unknown field");
     expect_containing("PUT", "/v1/txn", "[{\"KV\":{\"Verb\":\"delete-tree\",\"Kye\":\"t/\"}}]", 400,
-                      "Key is missing");
+                      "Unknown field");
     expect_containing("PUT", "/v1/txn", "[{\"KV\":{\"Verb\":\"delete-tree\",\"Keys\":[\"t/\"]}}]",
-                      400, "Key is missing");
+                      400, "Unknown field");
     expect("GET", "/v1/kv/?keys", "", 200, "[\"other\"]");
-    txn("[{\"KV\":{\"Verb\":\"delete-tree\",\"Prefix\":\"\",\"Note\":\"all\"}}]", 200,
+    txn("[{\"KV\":{\"Verb\":\"delete-tree\",\"Prefix\":\"\"}}]", 200,
         "{\"Results\":[],\"Errors\":null}");
     expect("GET", "/v1/kv/?keys", "", 200, "[]");
-}
-END_TEST
-
-START_TEST(only_a_text_other_than_slashes_names_a_prefix)
-{
-    static const char *const names[] = {"Name", "KeyName", "KeyPath", "Dir", "Directory", "Folder"};
-    static const char *const values[] = {"\"t/\"", "\"/\"", "\"\\/\"", "1", "{\"a\":1}"};
-    char body[128];
-
-    for (size_t i = 0; i < sizeof(values) / sizeof(values[0]); i++) {
-        (void)put("/v1/kv/other", "v");
-        (void)snprintf(body, sizeof(body), "[{\"KV\":{\"Verb\":\"delete-tree\",\"%s\":%s}}]",
-                       names[_i], values[i]);
-        ck_assert_uint_eq(put("/v1/txn", body)->status, i == 0 ? 400 : 200);
-        ck_assert_uint_eq(get("/v1/kv/other")->status, i == 0 ? 200 : 404);
-    }
 }
 END_TEST
 
@@ -407,7 +391,6 @@ TEST_SUITE(api_txn)
     tcase_add_test(tcase, holder_of_a_lock_is_told_from_others);
     tcase_add_test(tcase, empty_key_bytes_does_not_hide_the_key);
     tcase_add_test(tcase, misnamed_prefix_does_not_empty_the_store);
-    tcase_add_loop_test(tcase, only_a_text_other_than_slashes_names_a_prefix, 0, 6);
     tcase_add_test(tcase, deletes_yield_no_results);
     tcase_add_test(tcase, get_or_empty_answers_zeros_for_a_missing_key);
     tcase_add_test(tcase, value_above_the_limit_is_413_with_its_key);

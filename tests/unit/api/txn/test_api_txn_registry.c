@@ -51,10 +51,10 @@ END_TEST
 START_TEST(node_deletion_that_names_an_instance_or_check_is_refused)
 {
     txn(ALL, 200, "\"Errors\":null");
-    txn(NODE_BESIDE("delete", "\"ServiceID\":\"web\""), 400, "whole node");
-    txn(NODE_BESIDE("delete", "\"Service\":{\"ID\":\"web\"}"), 400, "whole node");
-    txn(NODE_BESIDE("delete-cas", "\"CheckID\":\"c\""), 400, "whole node");
-    txn("[" NODE("delete", ",\"ServiceID\":\"web\"") "]", 400, "whole node");
+    txn(NODE_BESIDE("delete", "\"ServiceID\":\"web\""), 400, "Unknown field");
+    txn(NODE_BESIDE("delete", "\"Service\":{\"ID\":\"web\"}"), 400, "Unknown field");
+    txn(NODE_BESIDE("delete-cas", "\"CheckID\":\"c\""), 400, "Unknown field");
+    txn("[" NODE("delete", ",\"ServiceID\":\"web\"") "]", 400, "Unknown field");
     txn(NODE_BESIDE("get", "\"ServiceID\":\"web\""), 200, "\"Node\":\"n1\"");
     txn(NODE_BESIDE("delete", "\"ServiceID\":\"\",\"Service\":null"), 200, "\"Errors\":null");
     expect("GET", "/v1/catalog/nodes", "", 200, "[]");
