@@ -44,7 +44,7 @@ static const struct row {
     {LIST("/v1/catalog/deregister"), LIST(""), LIST("Address", "Token", "CheckID", "check_id"),
      false},
     {LIST("/v1/catalog/deregister"), LIST(""), LIST("ID", "TaggedAddresses", "Meta"), true},
-    {LIST("/v1/session/create"), LIST(""), LIST("ID"), false},
+    {LIST("/v1/session/create", "/v1/query"), LIST(""), LIST("ID"), false},
     {LIST("/v1/acl/token", "/v1/acl/token/"), LIST(""), LIST("Name", "Type", "AuthMethodNamespace"),
      false},
 };
