@@ -11,6 +11,7 @@
 #include "base/text/parse.h"
 #include "cli/auto_login.h"
 #include "cli/classify.h"
+#include "cli/keyed_write.h"
 #include "cli/lookup.h"
 #include "cli/transfer.h"
 
@@ -74,7 +75,9 @@ void client_call(const struct client_request *request, struct client_response *r
 {
     static const struct transfer_kind plain = {.prepare = NULL};
 
-    auto_login_transfer(request, &plain, response);
+    if (!keyed_write_send(request, response)) {
+        auto_login_transfer(request, &plain, response);
+    }
 }
 
 void client_call_paced(const struct client_request *request, struct client_response *response)

@@ -1,7 +1,8 @@
 /* client.h -- the HTTP client: single requests, streams, and parallel GETs. Most commands use it through call.h.
  *
  * A URL without a host goes to the nodes in --addr, and fails over between them (transfer.h). A write that a node may have
- * applied is repeated only if the request allows it. Paths are not normalized, because dots and doubled slashes can be
+ * applied is repeated only if the request allows it, or with a key (keyed_write.h).
+ * Paths are not normalized, because dots and doubled slashes can be
  * part of a key. Redirects and proxy variables are ignored.
  *
  * Thread: the main one. Memory: rk_heap; client_response_done() frees.

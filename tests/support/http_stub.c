@@ -116,6 +116,14 @@ static const char *answer_choose(struct http_stub *stub)
     return stub->is_sequence ? answer_next(stub) : answer_find(stub);
 }
 
+static const char no_time[] = "HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: 2\r\n\r\n{}";
+
+bool http_stub_asks_time(const char *request)
+{
+    return strstr(request, "/v1/status/node HTTP/") != NULL &&
+           strstr(request, "\r\nX-Raftkv-Proxy:") != NULL;
+}
+
 static void *serve(void *context)
 {
     struct http_stub *stub = context;
@@ -124,8 +132,11 @@ static void *serve(void *context)
     for (int connection = accept(stub->listener, NULL, NULL); connection >= 0;
          connection = accept(stub->listener, NULL, NULL)) {
         request_read(stub, connection);
-        atomic_store(&stub->was_asked, true);
-        const char *answer = answer_choose(stub);
+        const char *answer = no_time;
+        if (!http_stub_asks_time(stub->request)) {
+            atomic_store(&stub->was_asked, true);
+            answer = answer_choose(stub);
+        }
         size_t left = strlen(answer);
         while (left > 0) {
             const ssize_t sent = send(connection, answer, left, MSG_NOSIGNAL);

@@ -1,7 +1,9 @@
 /* http_stub.h -- a loopback HTTP server that sends canned responses and records requests.
  *
  * It runs on its own thread and serves one connection at a time, with one request each. Call
- * http_stub_request() only after http_stub_stop() or after the client has its response. */
+ * http_stub_request() only after http_stub_stop() or after the client has its response.
+ *
+ * `raftkv` asks for the cluster time before a write. The stub responds by itself, without a time, so the write has no key. */
 #ifndef RK_TESTS_SUPPORT_HTTP_STUB_H
 #define RK_TESTS_SUPPORT_HTTP_STUB_H
 
@@ -35,6 +37,9 @@ uint16_t http_stub_port(const struct http_stub *stub);
 const char *http_stub_request(const struct http_stub *stub);
 /* True once a request has been read. Thread-safe. */
 bool http_stub_was_asked(const struct http_stub *stub);
+
+/* Whether the raw request is the one with which `raftkv` asks for the cluster time. */
+bool http_stub_asks_time(const char *request);
 
 /* A port on which nothing listens. */
 uint16_t http_stub_port_unused(void);

@@ -1,6 +1,5 @@
 #include "cli/proxy/relay.h"
 
-#include <inttypes.h>
 #include <string.h>
 
 #include "base/clock.h"
@@ -249,7 +248,7 @@ static void request_prepare(struct relay *relay, const struct proxy_member *memb
     request->is_inspected =
         proxy->name != NULL && request->is_lookup && proxy_lookups_are_recovering(&proxy->lookups);
     if (is_undecided(relay)) {
-        rk_bytes_copy(request->own_key, rk_bytes_of(PROXY_KEY_AGAIN));
+        write_key_repeat(request->own_key);
     }
     if (relay->may_be_applied) {
         return;
@@ -266,9 +265,7 @@ static void request_prepare(struct relay *relay, const struct proxy_member *memb
     if (request->is_ordinary && member->has_time && (spare == NULL || spare->has_time) &&
         !relay->is_key_refused && http_request_header(request->http, "Idempotency-Key") == NULL) {
         relay->deadline_ms = now_ms + PROXY_KEY_LIFE_MS;
-        (void)snprintf(request->own_key, sizeof(request->own_key),
-                       PROXY_KEY_FIRST "%016" PRIx64 " %" PRIu64, rk_random_u64(),
-                       relay->deadline_ms + member->time_offset_ms);
+        write_key_make(request->own_key, relay->deadline_ms + member->time_offset_ms);
     }
 }
 
@@ -312,7 +309,7 @@ void relay_advance(struct relay *relay, uint64_t now_ms)
         (now_ms < relay->served_ms + PROXY_PATIENCE_MS &&
          (relay->refusal == NULL || relay->refusal->status == HTTP_STATUS_INTERNAL_SERVER_ERROR));
 
-    if (is_undecided(relay) ? now_ms >= relay->deadline_ms + PROXY_DEADLINE_MARGIN_MS
+    if (is_undecided(relay) ? now_ms >= relay->deadline_ms + WRITE_KEY_MARGIN_MS
                             : relay->may_be_applied && !request->is_repeatable) {
         give_up(relay);
         return;

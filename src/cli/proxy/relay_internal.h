@@ -5,7 +5,6 @@
 #include "cli/proxy/relay.h"
 
 enum {
-    PROXY_DEADLINE_MARGIN_MS = 500, /* a new leader's clock can be behind */
     PROXY_PATIENCE_MS = 2400, /* without a usable member; as long as a node waits for a leader */
     PROXY_SILENCE_MS = 3000,  /* of a member, for a request that cannot move */
     PROXY_TICK_MS = 50,

@@ -149,45 +149,16 @@ json_t *proxy_encode(const char *text)
 
 /* --- reading a request --- */
 
-static bool txn_only_reads(struct rk_bytes body)
-{
-    json_t *ops =
-        json_loadb((const char *)body.data, body.size,
-                   JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL | JSON_REJECT_DUPLICATES, NULL);
-    bool only_reads = json_is_array(ops);
-    const char *kind = NULL;
-    json_t *op = NULL;
-
-    for (size_t i = 0; i < json_array_size(ops); i++) {
-        json_object_foreach(json_array_get(ops, i), kind, op)
-        {
-            const char *verb = proxy_field(op, "Verb", "");
-            only_reads &=
-                json_is_null(op) || starts_with(verb, "get") || starts_with(verb, "check-");
-        }
-    }
-    json_decref(ops);
-    return only_reads;
-}
-
 static void route_classify(struct proxy_request *request)
 {
-    enum { ORDINARY = 1, NODE = 2, TTL = 4, ALSO_GET = 8, DRAIN = 16 };
+    enum { NODE = 1, TTL = 2, ALSO_GET = 4, DRAIN = 8 };
     static const struct {
         const char *prefix;
         unsigned traits;
     } routes[] = {
-        {"/v1/kv/", ORDINARY},
-        {"/v1/txn", ORDINARY},
-        {"/v1/session/create", ORDINARY},
-        {"/v1/session/destroy/", ORDINARY},
-        {"/v1/catalog/", ORDINARY},
-        {"/v1/coordinate/", ORDINARY},
-        {"/v1/event/", ORDINARY},
-        {"/v1/query", ORDINARY},
-        {"/v1/agent/service", ORDINARY | NODE},
-        {"/v1/agent/check", ORDINARY | NODE},
-        {"/v1/agent/maintenance", ORDINARY | NODE | DRAIN},
+        {"/v1/agent/service", NODE},
+        {"/v1/agent/check", NODE},
+        {"/v1/agent/maintenance", NODE | DRAIN},
         {"/v1/agent/health/", NODE},
         {"/v1/agent/check/pass/", TTL | ALSO_GET},
         {"/v1/agent/check/warn/", TTL | ALSO_GET},
@@ -203,12 +174,12 @@ static void route_classify(struct proxy_request *request)
     for (size_t i = 0; i < RK_COUNT_OF(routes); i++) {
         traits |= starts_with(request->target, routes[i].prefix) ? routes[i].traits : 0;
     }
-    request->is_ordinary = (request->is_write && (traits & ORDINARY) != 0) ||
+    request->is_ordinary = (request->is_write && write_key_has_route(request->target)) ||
                            (request->http->method == HTTP_GET && (traits & ALSO_GET) != 0);
     request->takes_node = (traits & NODE) != 0;
     request->is_ttl_update = (traits & TTL) != 0;
     request->may_drain = (traits & DRAIN) != 0;
-    if (proxy_request_has_path(request, "/v1/txn") && txn_only_reads(request->http->body)) {
+    if (write_key_is_needless(request->target, request->http->body)) {
         request->is_ordinary = false;
         request->is_repeatable = true;
     }

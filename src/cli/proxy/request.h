@@ -10,6 +10,7 @@
 #include "base/net/http.h"
 #include "base/net/local_proxy.h"
 #include "cli/credentials.h"
+#include "cli/write_key.h"
 
 struct proxy_request {
     const struct http_request *http; /* borrowed */
@@ -37,13 +38,13 @@ struct proxy_request {
     char *node;          /* its own ?node=, or NULL */
 
     /* What the relay adds. */
-    const char *machine;      /* the proxy's name, or NULL */
-    const char *own_host;     /* of an errand; replaces ?node=, or removes it if it is "" */
-    const char *local_checks; /* of an errand, for PROXY_LOCAL_HEADER; usually NULL */
-    char *other_host;         /* owned; replaces ?node=; usually NULL */
-    char *maintenance;        /* owned; for PROXY_MAINTENANCE_HEADER; usually NULL */
-    bool is_inspected;        /* the answer must not be compressed */
-    char own_key[80];         /* or "" */
+    const char *machine;          /* the proxy's name, or NULL */
+    const char *own_host;         /* of an errand; replaces ?node=, or removes it if it is "" */
+    const char *local_checks;     /* of an errand, for PROXY_LOCAL_HEADER; usually NULL */
+    char *other_host;             /* owned; replaces ?node=; usually NULL */
+    char *maintenance;            /* owned; for PROXY_MAINTENANCE_HEADER; usually NULL */
+    bool is_inspected;            /* the answer must not be compressed */
+    char own_key[WRITE_KEY_SIZE]; /* or "" */
 };
 
 /* The token in `credentials` is the default token. */

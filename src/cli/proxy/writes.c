@@ -47,7 +47,7 @@ void proxy_write_holds_add(struct proxy_write_holds *holds, const struct relay *
 {
     /* By then, the write is either in the leader's log or will be refused. */
     const bool is_expired = relay->member != NULL && relay->request.own_key[0] != '\0' &&
-                            now_ms >= relay->deadline_ms + PROXY_DEADLINE_MARGIN_MS;
+                            now_ms >= relay->deadline_ms + WRITE_KEY_MARGIN_MS;
 
     if (!relay->is_answered && !is_expired &&
         (relay->is_delayed || relay->is_abandoned || relay->exchange == NULL)) {

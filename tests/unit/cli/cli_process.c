@@ -23,6 +23,7 @@ static char request[TEXT_SIZE];
 
 uint64_t fixed_random;
 bool has_two_nodes;
+bool expects_time_requests;
 static _Atomic uint32_t *random_draws; /* shared with the process */
 
 /* NOLINTNEXTLINE(bugprone-reserved-identifier): the linker requires these names for --wrap */
@@ -155,6 +156,15 @@ static bool request_is_whole(void)
            (length == NULL || strlen(end + 4) >= strtoul(length + strlen(field), NULL, 10));
 }
 
+static bool time_is_served(void)
+{
+    if (expects_time_requests || !http_stub_asks_time(request)) {
+        return false;
+    }
+    node_answer(ANSWER("200"));
+    return true;
+}
+
 /* Reads the next complete request, skipping connections that close early. */
 static void request_read(const char *what)
 {
@@ -165,7 +175,7 @@ static void request_read(const char *what)
         while (!request_is_whole() &&
                text_read(connection, request, sizeof(request) - 1 - strlen(request), what)) {
         }
-    } while (!request_is_whole());
+    } while (!request_is_whole() || time_is_served());
 }
 
 const char *node_expect(const char *start)

@@ -13,6 +13,8 @@
 
 extern uint64_t fixed_random; /* the result of rk_random_u64(); 0: use the real generator */
 extern bool has_two_nodes;    /* the test plays both */
+/* Otherwise the request for the cluster time before a write gets no time, and the test does not see it. */
+extern bool expects_time_requests;
 
 /* `words` ends with NULL. */
 void process_start(const char *const *words);

@@ -1,11 +1,12 @@
 /* Node selection in raftkv: address syntax and failover. */
 #include <poll.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/clock.h"
 #include "cli/nodes.h"
 #include "support/http_stub.h"
-#include "unit/cli/cli_run.h"
+#include "unit/cli/cli_process.h"
 
 #define TURNED_AWAY(why)                                                         \
     "HTTP/1.1 500 Failed\r\nConnection: close\r\nX-Raftkv-Outcome: not-done\r\n" \
@@ -253,8 +254,72 @@ START_TEST(node_that_is_being_started_is_waited_for)
 }
 END_TEST
 
+#define TIME_REQUEST "GET /v1/status/node "
+#define TIME         "HTTP/1.1 200 OK\r\nConnection: close\r\nX-Raftkv-Cluster-Time: 5000000\r\n\r\n"
+#define WRITE        "PUT /v1/kv/a "
+
+/* Returns the key of the next write, without its first two words. */
+static const char *key_expect(const char *words, char ret[static 80])
+{
+    const char *key = strstr(node_expect(WRITE), words);
+
+    ck_assert_ptr_nonnull(key);
+    key += strlen(words);
+    (void)snprintf(ret, 80, "%.*s", (int)strcspn(key, "\r"), key);
+    return ret;
+}
+
+static void keyed_put_begin(char key[static 80])
+{
+    expects_time_requests = true;
+    START("kv", "put", "a", "1");
+    node_serve(TIME_REQUEST, TIME);
+    ck_assert_uint_ge(
+        strtoull(strchr(key_expect("Idempotency-Key: proxy first ", key), ' '), NULL, 10), 5010000);
+}
+
+START_TEST(write_without_a_response_is_repeated_with_its_key)
+{
+    char first[80];
+    char again[80];
+
+    keyed_put_begin(first);
+    node_answer("");
+    ck_assert_str_eq(key_expect("Idempotency-Key: proxy again ", again), first);
+    node_answer(ANSWER("400")); /* says nothing about the first copy */
+    ck_assert_str_eq(key_expect("Idempotency-Key: proxy again ", again), first);
+    node_answer(OK_TRUE);
+    ck_assert_int_eq(process_end(), CLI_DONE);
+}
+END_TEST
+
+START_TEST(write_whose_key_is_refused_is_sent_without_one)
+{
+    char key[80];
+
+    keyed_put_begin(key);
+    node_answer(ANSWER("400"));
+    ck_assert_ptr_null(strstr(node_expect(WRITE), "Idempotency-Key"));
+    node_answer(OK_TRUE);
+    ck_assert_int_eq(process_end(), CLI_DONE);
+}
+END_TEST
+
+START_TEST(write_is_not_sent_to_a_node_that_ignores_the_request_for_the_time)
+{
+    expects_time_requests = true;
+    START("kv", "put", "a", "1");
+    node_serve(TIME_REQUEST, "");
+    ck_assert_int_eq(process_end(), CLI_REFUSED);
+    ck_assert_contains(err_text, "nothing was written");
+}
+END_TEST
+
 void nodes_tests_add(TCase *tcase)
 {
+    tcase_add_test(tcase, write_without_a_response_is_repeated_with_its_key);
+    tcase_add_test(tcase, write_whose_key_is_refused_is_sent_without_one);
+    tcase_add_test(tcase, write_is_not_sent_to_a_node_that_ignores_the_request_for_the_time);
     tcase_add_loop_test(tcase, addresses_are_read_as_people_write_them, 0,
                         sizeof(written) / sizeof(written[0]));
     tcase_add_test(tcase, who_asks_a_node_by_tls_is_told_that_it_speaks_http);

@@ -193,7 +193,7 @@ static size_t writes_advance(struct world *world)
             ck_assert(relay->is_abandoned && !world->has_copy[i]);
             relay->is_answered = true;
         } else if (step == PROXY_WRITE_SEND) {
-            relay->is_answered = world->now_ms >= relay->deadline_ms + PROXY_DEADLINE_MARGIN_MS;
+            relay->is_answered = world->now_ms >= relay->deadline_ms + WRITE_KEY_MARGIN_MS;
             relay->member = relay->is_answered ? NULL : &member;
             world->has_copy[i] = true;
         }
