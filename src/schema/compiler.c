@@ -51,7 +51,9 @@ static bool fail_ignored(struct compiler *compiler, const struct document_node *
         [IGNORED_DIALECT] = {"the dialect",
                              "is unknown, so the keywords of drafts 4 to 2020-12 apply"},
     };
-    const char *suggestion = reason == IGNORED_KEYWORD  ? keyword_suggest(name->text)
+    const enum keyword meant =
+        reason == IGNORED_KEYWORD ? keyword_suggest(name->text) : KEYWORDS_COUNT;
+    const char *suggestion = meant != KEYWORDS_COUNT    ? keyword_table[meant].name
                              : reason == IGNORED_FORMAT ? format_suggest(name->text)
                                                         : NULL;
     char hint[64] = "";
@@ -63,10 +65,26 @@ static bool fail_ignored(struct compiler *compiler, const struct document_node *
                          excerpt_of(name->text).text, phrases[reason][1], hint);
 }
 
+/* Keywords that constrain nothing have look-alikes in common use, such as OpenAPI's `example`. */
+static bool spelling_check(struct compiler *compiler, const struct document_node *name)
+{
+    const enum keyword meant = keyword_suggest(name->text);
+
+    return meant >= KEYWORD_DEFINITIONS ||
+           compiler_fail(compiler, name,
+                         "unknown keyword \"%s\"; did you mean \"%s\"? A keyword of your own can "
+                         "begin with \"x-\"",
+                         excerpt_of(name->text).text, keyword_table[meant].name);
+}
+
 bool compiler_warn(struct compiler *compiler, const struct document_node *name, enum ignored reason)
 {
     const uint32_t count = compiler->warnings_count;
 
+    if (reason == IGNORED_KEYWORD && compiler->options.refuses_typos &&
+        !spelling_check(compiler, name)) {
+        return false;
+    }
     if (compiler->options.is_strict) {
         return fail_ignored(compiler, name, reason);
     }

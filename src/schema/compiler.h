@@ -39,7 +39,7 @@ void compiler_done(struct compiler *compiler);
 
 bool compiler_fail(struct compiler *compiler, const struct document_node *at, const char *format,
                    ...) __attribute__((format(printf, 3, 4)));
-/* `name` is the string that is ignored. Fails only in strict mode. */
+/* `name` is the string that is ignored. Fails only in strict mode, or for a typo that the options refuse. */
 bool compiler_warn(struct compiler *compiler, const struct document_node *name,
                    enum ignored reason);
 bool compiler_spend(struct compiler *compiler, const struct document_node *at, uint64_t steps);

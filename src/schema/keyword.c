@@ -43,7 +43,7 @@ enum keyword keyword_find(struct rk_bytes name)
 /* Ignores case, and allows a difference in two adjacent characters. In a short keyword, they must be swapped. */
 static bool is_similar(struct rk_bytes a, struct rk_bytes b)
 {
-    const bool is_long = b.size > 4;
+    const bool is_long = b.size > 5;
 
     while (a.size > 0 && b.size > 0 && rk_ascii_lower(*a.data) == rk_ascii_lower(*b.data)) {
         a = (struct rk_bytes){.data = a.data + 1, .size = a.size - 1};
@@ -60,15 +60,18 @@ static bool is_similar(struct rk_bytes a, struct rk_bytes b)
     return a.size <= 1 && b.size <= 1;
 }
 
-const char *keyword_suggest(struct rk_bytes name)
+enum keyword keyword_suggest(struct rk_bytes name)
 {
-    for (size_t i = 0; name.size > 2 && i < KEYWORDS_COUNT; i++) {
-        if (strlen(keyword_table[i].name) > 3 &&
-            is_similar(name, rk_bytes_of(keyword_table[i].name))) {
-            return keyword_table[i].name;
+    const bool is_comparable = name.size > 2 && !rk_bytes_has_prefix(name, rk_bytes_of("x-"));
+
+    for (enum keyword keyword = 0; is_comparable && keyword < KEYWORDS_COUNT; keyword++) {
+        /* Too many words resemble `if` and `not`. */
+        if (strlen(keyword_table[keyword].name) > 3 &&
+            is_similar(name, rk_bytes_of(keyword_table[keyword].name))) {
+            return keyword;
         }
     }
-    return NULL;
+    return KEYWORDS_COUNT;
 }
 
 const char *format_suggest(struct rk_bytes name)

@@ -148,9 +148,9 @@ enum draft draft_find(struct rk_bytes uri);
 /* Returns KEYWORDS_COUNT for an unknown name. */
 enum keyword keyword_find(struct rk_bytes name);
 
-/* Returns the keyword that an unknown name most likely stands for, or NULL. */
-const char *keyword_suggest(struct rk_bytes name);
-/* The same for a value of `format`. */
+/* Returns the keyword that an unknown name most likely stands for, or KEYWORDS_COUNT. */
+enum keyword keyword_suggest(struct rk_bytes name);
+/* The same for a value of `format`. Returns NULL if there is none. */
 const char *format_suggest(struct rk_bytes name);
 
 #endif

@@ -22,7 +22,8 @@ struct schema_file {
 
 /* Both callbacks may be NULL. */
 struct schema_options {
-    bool is_strict; /* turns the first warning into an error */
+    bool is_strict;     /* turns the first warning into an error */
+    bool refuses_typos; /* for a new schema: a stored one must keep compiling */
     void *context;
     /* Called once for each distinct keyword or format that is ignored, and at most SCHEMA_WARNINGS_MAX + 1 times. */
     void (*warn)(void *context, const struct schema_violation *warning);

@@ -153,7 +153,8 @@ static void draft_respond(struct api_call *call, bool is_changed, raft_index mod
     rk_buf_append(&response->body, call->prepared_body.data, call->prepared_body.size);
 }
 
-static bool schema_check(const struct sm_app_definition *definition, struct http_response *response)
+static bool schema_check(const struct sm_app_definition *definition, bool is_changed,
+                         struct http_response *response)
 {
     const struct rk_bytes text = definition->schema;
     struct schema_budget budget = {SCHEMA_COMPILE_STEPS};
@@ -164,7 +165,8 @@ static bool schema_check(const struct sm_app_definition *definition, struct http
         return true;
     }
     const bool is_valid =
-        schema_compile(text, NULL, &budget, &schema, &violation) == RK_OK &&
+        schema_compile(text, &(struct schema_options){.refuses_typos = is_changed}, &budget,
+                       &schema, &violation) == RK_OK &&
         (!definition->is_spring || spring_schema_check(schema, &budget, &violation));
     schema_free(schema);
     if (is_valid) {
@@ -195,14 +197,17 @@ static bool change_check(const struct api_call *call, const struct sm_app *old,
                          struct http_response *response)
 {
     const bool is_new = old->create_index == 0;
+    /* A typo in the stored schema must not block other changes. */
+    const bool has_new_schema = !rk_bytes_equal(old->definition.schema, definition->schema);
 
     if ((call->parameters.given & PARAMETER(app_cas)) != 0 &&
         call->parameters.app_cas != old->modify_index) {
         rejection_respond(call, SM_STALE_INDEX, response);
     } else if (is_new && sm_apps_count(call->root) >= SM_APPS_MAX) {
         rejection_respond(call, SM_TOO_MANY_SERVICES, response);
-    } else if (merge->fault != SM_APP_OK && schema_check(definition, response) && !is_new &&
-               is_working(call->root, old)) {
+    } else if ((has_new_schema || merge->fault != SM_APP_OK) &&
+               schema_check(definition, has_new_schema, response) && merge->fault != SM_APP_OK &&
+               !is_new && is_working(call->root, old)) {
         app_answer_error(call, response, 422, "would break with this definition: ");
         rk_buf_append_text(&response->body, fault_detail(call, definition, merge));
     }

@@ -161,7 +161,8 @@ static bool candidate_check(struct candidate *candidate, const struct api_call *
     validator->prefix = candidate->schema.prefix;
     rk_json_member_array_begin(&candidate->report, "Warnings");
     validator->status = candidate_compile(
-        candidate, &(struct schema_options){.context = candidate, .warn = warning_render});
+        candidate, &(struct schema_options){
+                       .refuses_typos = true, .context = candidate, .warn = warning_render});
     rk_json_array_end(&candidate->report);
     if (candidate->minified.overflowed) {
         answer_text(response, 413, "A schema is limited to 768 KiB after minifying");

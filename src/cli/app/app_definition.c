@@ -43,7 +43,8 @@ static bool schema_set(const struct cli *cli, json_t *definition, const char *pa
     struct rk_buf text;
 
     rk_buf_init(&text, INPUT_SIZE_MAX);
-    bool is_ok = schema_source_read(cli, path, false, &text) == CLI_DONE;
+    /* Only the server knows whether the schema is new. */
+    bool is_ok = schema_source_read(cli, path, SCHEMA_LENIENT, &text) == CLI_DONE;
     if (is_ok && text.size == 0) {
         /* The server would take an empty text for the removal of the schema. */
         cli_note(cli, "%s: the schema file is empty", path);

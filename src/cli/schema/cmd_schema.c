@@ -104,7 +104,8 @@ enum cli_exit cmd_schema_set(struct cli *cli, const struct args *args)
 
     rk_buf_init(&schema, INPUT_SIZE_MAX);
     enum cli_exit result =
-        schema_source_read(cli, args->words[3], args_has(args, ARGS_STRICT), &schema);
+        schema_source_read(cli, args->words[3],
+                           args_has(args, ARGS_STRICT) ? SCHEMA_STRICT : SCHEMA_NO_TYPOS, &schema);
     if (result == CLI_DONE) {
         result = schema_put(cli, args, rk_buf_bytes(&schema));
     }

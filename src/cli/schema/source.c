@@ -95,10 +95,13 @@ static void warning_print(void *source, const struct schema_violation *warning)
     diagnostic_print(source, "warning", warning);
 }
 
-static bool source_compile(struct source *source, bool is_strict, struct rk_buf *text)
+static bool source_compile(struct source *source, enum schema_rigor rigor, struct rk_buf *text)
 {
-    const struct schema_options options = {
-        .is_strict = is_strict, .context = source, .warn = warning_print, .load = file_load};
+    const struct schema_options options = {.is_strict = rigor == SCHEMA_STRICT,
+                                           .refuses_typos = rigor != SCHEMA_LENIENT,
+                                           .context = source,
+                                           .warn = warning_print,
+                                           .load = file_load};
     struct schema_budget budget = {SOURCE_STEPS};
     struct schema_violation violation;
     struct schema *schema = NULL;
@@ -120,7 +123,7 @@ static bool source_compile(struct source *source, bool is_strict, struct rk_buf 
     return status == RK_OK && !text->overflowed;
 }
 
-enum cli_exit schema_source_read(const struct cli *cli, const char *path, bool is_strict,
+enum cli_exit schema_source_read(const struct cli *cli, const char *path, enum schema_rigor rigor,
                                  struct rk_buf *ret)
 {
     struct source source = {.cli = cli};
@@ -135,7 +138,7 @@ enum cli_exit schema_source_read(const struct cli *cli, const char *path, bool i
     file_add(&source, strcmp(path, "-") != 0 && stat(path, &status) == 0 ? path : "standard input",
              &status);
     rk_buf_init(&source.text, INPUT_SIZE_MAX);
-    const bool is_ok = source_compile(&source, is_strict, ret);
+    const bool is_ok = source_compile(&source, rigor, ret);
     rk_buf_done(&source.text);
     for (uint32_t i = 0; i < source.count; i++) {
         rk_heap_free(source.files[i].path);

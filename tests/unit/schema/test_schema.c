@@ -222,6 +222,33 @@ START_TEST(ignored_keyword_is_one_warning_or_an_error_if_strict)
 }
 END_TEST
 
+static const struct {
+    const char *name;
+    bool is_typo;
+} unknown_keywords[] = {
+    {"requried", true},    {"maximun", true},
+    {"minlength", true},   {"additional_properties", true},
+    {"ref", true},         {"item", true},
+    {"Type", true},        {"oneof", true},
+    {"x-required", false}, {"markdownDescription", false},
+    {"example", false},    {"comment", false},
+    {"count", false},      {"name", false},
+    {"note", false},       {"nullable", false},
+};
+
+START_TEST(typo_is_refused_only_in_a_new_schema)
+{
+    char text[80];
+
+    (void)snprintf(text, sizeof(text), "properties: {a: {%s: 1}}", unknown_keywords[_i].name);
+    options = (struct schema_options){.refuses_typos = true};
+    ck_assert_int_eq(try_compile(rk_bytes_of(text)),
+                     unknown_keywords[_i].is_typo ? RK_INVALID : RK_OK);
+    options.refuses_typos = false;
+    must_compile(rk_bytes_of(text));
+}
+END_TEST
+
 static void count_warning(void *count, const struct schema_violation *warning)
 {
     ck_assert((++*(int *)count > SCHEMA_WARNINGS_MAX) ==
@@ -493,6 +520,8 @@ TEST_SUITE(schema)
     tcase_add_loop_test(tcase, invalid_schema_is_rejected_with_its_position, 0, COUNT(bad_schemas));
     tcase_add_loop_test(tcase, schema_separates_two_values, 0,
                         COUNT(pairs) + COUNT(extended_pairs));
+    tcase_add_loop_test(tcase, typo_is_refused_only_in_a_new_schema, 0,
+                        sizeof(unknown_keywords) / sizeof(*unknown_keywords));
     tcase_add_loop_test(tcase, ignored_keyword_is_one_warning_or_an_error_if_strict, 0,
                         COUNT(warnings));
     tcase_add_test(tcase, warnings_are_limited);

@@ -102,8 +102,10 @@ END_TEST
 
 START_TEST(unknown_keyword_is_reported_and_the_others_are_enforced)
 {
-    expect_part(put("/v1/schema/app/", "{requried: [a], type: object}"), 200,
-                "\"Warnings\":[{\"Line\":1,\"Column\":2,\"Path\":\"/requried\"");
+    expect_part(put("/v1/schema/app/", "{requried: [a], type: object}"), 422, "did you mean");
+    expect("PUT", "/v1/kv/app/a", "1", 200, "true");
+    expect_part(put("/v1/schema/app/", "{mandatory: [a], type: object}"), 200,
+                "\"Warnings\":[{\"Line\":1,\"Column\":2,\"Path\":\"/mandatory\"");
     expect("PUT", "/v1/kv/app/a", "{}", 200, "true");
     ck_assert_uint_eq(put("/v1/kv/app/a", "1")->status, 422);
 }
