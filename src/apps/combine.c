@@ -11,6 +11,7 @@
 #include "base/equal.h"
 #include "schema/report.h"
 #include "settings/quote.h"
+#include "settings/spelling.h"
 
 enum { MEMBER_STEPS = 8, VALUE_STEPS = 8, CONVERSION_STEPS = 60 };
 
@@ -276,6 +277,33 @@ static void removal_record(struct writer *writer, const struct patch_entry *grou
 static bool object_write(struct writer *writer, const struct patch_entry *objects,
                          size_t objects_count, bool is_patch);
 
+static bool spells_boolean(const struct patch_entry *entry)
+{
+    return entry->patch->is_untyped && entry->member->value.kind == DOCUMENT_STRING &&
+           spelling_boolean(entry->member->value.text) != NULL;
+}
+
+/* An untyped layer cannot hold a boolean, and the string "off" is true in most languages. */
+static struct document_node last_value_of(const struct writer *writer,
+                                          const struct patch_entry *group, size_t count)
+{
+    struct document_node value = group[count - 1].member->value;
+    size_t at = count - 1;
+
+    while (at > 0 && spells_boolean(&group[at])) {
+        at--;
+    }
+    const char *boolean =
+        at < count - 1 && group[at].member->value.kind == DOCUMENT_BOOLEAN
+            ? convert_override(writer->merger->schema, &writer->path, &value, writer->budget)
+            : NULL;
+    if (boolean != NULL) {
+        value.kind = DOCUMENT_BOOLEAN;
+        value.text = rk_bytes_of(boolean);
+    }
+    return value;
+}
+
 /* `is_patch` is false inside a value that replaces another as a whole, such as a list. */
 static bool member_write(struct writer *writer, const struct patch_entry *group, size_t count,
                          bool is_patch)
@@ -296,7 +324,8 @@ static bool member_write(struct writer *writer, const struct patch_entry *group,
         record(writer, first < count ? SOURCES_OBJECT : SOURCES_VALUE, group, count);
     }
     const size_t start = writer->out->size;
-    if (first == count ? !value_write(writer, last->patch, &last->member->value)
+    const struct document_node value = last_value_of(writer, group, count);
+    if (first == count ? !value_write(writer, last->patch, &value)
                        : !object_write(writer, group + first, count - first, true)) {
         return false;
     }

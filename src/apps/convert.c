@@ -1,30 +1,6 @@
 #include "apps/convert.h"
 
-#include "base/ascii.h"
-
-/* `word` is in lower case. */
-static bool is_word(struct rk_bytes text, const char *word)
-{
-    bool is_equal = text.size == strlen(word);
-
-    for (uint32_t i = 0; is_equal && i < text.size; i++) {
-        is_equal = rk_ascii_lower(text.data[i]) == (uint8_t)word[i];
-    }
-    return is_equal;
-}
-
-/* `echo` appends a line break, and .properties files keep trailing spaces. */
-static struct rk_bytes trimmed(struct rk_bytes text)
-{
-    while (text.size > 0 && text.data[text.size - 1] <= ' ') {
-        text.size--;
-    }
-    while (text.size > 0 && text.data[0] <= ' ') {
-        text.data++;
-        text.size--;
-    }
-    return text;
-}
+#include "settings/spelling.h"
 
 struct document *convert_string(const struct schema *schema, const struct schema_path *path,
                                 const struct document_node *string, struct schema_budget *budget)
@@ -36,9 +12,10 @@ struct document *convert_string(const struct schema *schema, const struct schema
     if ((kinds & 1U << DOCUMENT_STRING) != 0) {
         return NULL;
     }
-    struct rk_bytes text = trimmed(string->text);
-    if (is_word(text, "true") || is_word(text, "false")) {
-        text = rk_bytes_of(is_word(text, "true") ? "true" : "false");
+    struct rk_bytes text = spelling_trim(string->text);
+    const char *boolean = spelling_boolean(text);
+    if (boolean != NULL) {
+        text = rk_bytes_of(boolean);
     } else if (text.size == 0 && (kinds & 1U << DOCUMENT_ARRAY) != 0) {
         text = rk_bytes_of("[]"); /* Spring's notation for an empty list */
     }
@@ -51,4 +28,17 @@ struct document *convert_string(const struct schema *schema, const struct schema
         return NULL;
     }
     return document;
+}
+
+/* A schema that allows every type has no opinion. One that names strings may give these words a meaning of their own. */
+const char *convert_override(const struct schema *schema, const struct schema_path *path,
+                             const struct document_node *string, struct schema_budget *budget)
+{
+    const uint32_t every_kind = (1U << (DOCUMENT_OBJECT + 1)) - 1;
+    const char *boolean = spelling_boolean(string->text);
+
+    return boolean != NULL &&
+                   (schema == NULL || schema_kinds_at(schema, path, string, budget) == every_kind)
+               ? boolean
+               : NULL;
 }

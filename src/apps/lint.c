@@ -272,9 +272,9 @@ static const char *replacement_problem(const struct merger *merger,
     if (before->kind != DOCUMENT_BOOLEAN || json.data[0] != '"') {
         return NULL;
     }
-    return is_untyped ? "is a string that overrides a boolean; declare the boolean in the app's "
-                        "schema, or set it in YAML or JSON"
-                      : "is a string that overrides a boolean; write a boolean, without quotes";
+    return is_untyped
+               ? "is a string that overrides a boolean; write true, false, on, off, yes or no"
+               : "is a string that overrides a boolean; write a boolean, without quotes";
 }
 
 void lint_group(struct merger *merger, const struct schema_path *path,

@@ -1,12 +1,11 @@
 #include "apps/served.h"
 
-#include <strings.h>
-
 #include "apps/paths.h"
 #include "base/ascii.h"
 #include "base/equal.h"
 #include "schema/compare.h"
 #include "schema/number.h"
+#include "settings/spelling.h"
 #include "settings/value.h"
 
 /* Each leaf repeats the names of its parents, so settings with longer names are not compared. */
@@ -62,9 +61,9 @@ static bool is_alike(const struct document_node *served, struct document_node wa
         wanted.kind = DOCUMENT_NUMBER;
         return compare_nodes(served, &wanted, &(struct schema_budget){SCHEMA_BUDGET_STEPS}) == 0;
     }
-    if (served->kind == DOCUMENT_BOOLEAN && served->text.size == wanted.text.size) {
-        return strncasecmp((const char *)served->text.data, (const char *)wanted.text.data,
-                           wanted.text.size) == 0;
+    if (served->kind == DOCUMENT_BOOLEAN) {
+        const char *boolean = spelling_boolean(wanted.text);
+        return boolean != NULL && boolean == spelling_boolean(served->text);
     }
     return rk_bytes_equal(served->text, wanted.text);
 }

@@ -15,6 +15,9 @@
 static const struct document_node nowhere = {.line = 0};
 static const char gap_reason[] =
     "the numbers of a list would have a gap, which Spring Boot rejects; set the whole list instead";
+static const char twin_reason[] =
+    "the patch would add a name that differs from this one only in case, dashes or nesting; use "
+    "this spelling, set it to null in the same patch, or write the whole value";
 
 static enum rk_status fail_unicode_break(struct rk_bytes text, struct schema_violation *violation)
 {
@@ -54,8 +57,11 @@ static bool is_verified(const struct settings_value *value, const struct documen
                 *obstacle = (struct patch_obstacle){.node = &nowhere, .reason = gap_reason};
                 is_exact = false;
             }
-            if (is_exact && listener->warn != NULL) {
-                patch_review_names(old, now, value->format, listener);
+            const struct document_node *twin =
+                is_exact ? patch_find_respelled(old, now, value->format) : NULL;
+            if (twin != NULL) {
+                *obstacle = (struct patch_obstacle){.node = twin, .reason = twin_reason};
+                is_exact = false;
             }
         }
     }

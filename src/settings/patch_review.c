@@ -1,6 +1,5 @@
 #include "settings/patch_review.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 
 #include "base/buf.h"
@@ -10,13 +9,13 @@
 
 #define HASH_FACTOR UINT64_C(0x100000001b3)
 
-enum { INDEX_DIGITS_MAX = 9, BYTES_PER_STEP = 8, WARNING_SIZE = 200 };
+enum { INDEX_DIGITS_MAX = 9, BYTES_PER_STEP = 8 };
 
 /* ---- spellings ---- */
 
 struct name {
-    uint64_t hash; /* of the normalized path; a collision causes only a warning */
-    uint32_t line;
+    uint64_t hash;                   /* of the normalized path */
+    const struct document_node *old; /* the name in the old document, or NULL */
 };
 
 struct names {
@@ -48,7 +47,7 @@ static void names_collect(struct names *names, const struct document_node *old,
         const struct document_member *kept =
             old_count > 0 ? document_find(old, member->key.text) : NULL;
         rk_buf_append(kept != NULL ? &names->kept : &names->added,
-                      &(struct name){hash, member->key.line}, sizeof(struct name));
+                      &(struct name){hash, kept != NULL ? &kept->key : NULL}, sizeof(struct name));
         names_collect(names, kept != NULL ? &kept->value : NULL, &member->value, hash);
     }
 }
@@ -61,8 +60,9 @@ static int name_compare(const void *left, const void *right)
     return (a->hash > b->hash) - (a->hash < b->hash);
 }
 
-void patch_review_names(const struct document_node *old, const struct document_node *now,
-                        enum settings_format format, const struct patch_listener *listener)
+const struct document_node *patch_find_respelled(const struct document_node *old,
+                                                 const struct document_node *now,
+                                                 enum settings_format format)
 {
     struct names names = {.matching =
                               format == SETTINGS_ENV ? MATCHING_VARIABLE : MATCHING_RELAXED};
@@ -75,22 +75,16 @@ void patch_review_names(const struct document_node *old, const struct document_n
     if (count > 0) {
         qsort(names.added.data, count, sizeof(*kept), name_compare);
     }
-    for (size_t i = 0; count > 0 && i < names.kept.size / sizeof(*kept); i++) {
-        const struct name *twin =
-            bsearch(&kept[i], names.added.data, count, sizeof(*kept), name_compare);
-        if (twin != NULL) {
-            char text[WARNING_SIZE];
-            (void)snprintf(text, sizeof(text),
-                           "the new name on line %u differs from the one on line %u only in case, "
-                           "dashes or nesting, and does not replace it",
-                           twin->line, kept[i].line);
-            patch_warn(listener, text);
-            break;
+    const struct document_node *found = NULL;
+    for (size_t i = 0; count > 0 && found == NULL && i < names.kept.size / sizeof(*kept); i++) {
+        if (bsearch(&kept[i], names.added.data, count, sizeof(*kept), name_compare) != NULL) {
+            found = kept[i].old;
         }
     }
     rk_buf_done(&names.kept);
     rk_buf_done(&names.added);
     arena_done(&names.arena);
+    return found;
 }
 
 /* ---- lists of properties ---- */

@@ -4,9 +4,10 @@
 
 #include "settings/patch_listener.h"
 
-/* Warns if `now` has a new name that is another spelling of one that it keeps from the document `old`. */
-void patch_review_names(const struct document_node *old, const struct document_node *now,
-                        enum settings_format format, const struct patch_listener *listener);
+/* Returns a name of the document `old` that `now` keeps, and to which it adds another spelling, or NULL. */
+const struct document_node *patch_find_respelled(const struct document_node *old,
+                                                 const struct document_node *now,
+                                                 enum settings_format format);
 
 /* Whether a list in the properties `now` has lost an item of `old` and has a gap. Warns of any other new gap, and of a removal
  * that leaves an old one. The answer is meaningless once the budget is exhausted. */

@@ -29,3 +29,39 @@ struct rk_bytes spelling_normalize(struct arena *arena, struct rk_bytes text,
     }
     return (struct rk_bytes){.data = form, .size = size};
 }
+
+/* `word` is in lower case. */
+static bool is_word(struct rk_bytes text, const char *word)
+{
+    bool is_equal = text.size == strlen(word);
+
+    for (uint32_t i = 0; is_equal && i < text.size; i++) {
+        is_equal = rk_ascii_lower(text.data[i]) == (uint8_t)word[i];
+    }
+    return is_equal;
+}
+
+struct rk_bytes spelling_trim(struct rk_bytes text)
+{
+    while (text.size > 0 && text.data[text.size - 1] <= ' ') {
+        text.size--;
+    }
+    while (text.size > 0 && text.data[0] <= ' ') {
+        text.data++;
+        text.size--;
+    }
+    return text;
+}
+
+const char *spelling_boolean(struct rk_bytes text)
+{
+    static const char *const words[] = {"true", "false", "on", "off", "yes", "no"};
+
+    text = spelling_trim(text);
+    for (size_t i = 0; i < sizeof(words) / sizeof(*words); i++) {
+        if (is_word(text, words[i])) {
+            return words[i % 2];
+        }
+    }
+    return NULL;
+}

@@ -1,4 +1,4 @@
-/* spelling.h -- normalizes the name of a setting, so that its spellings compare equal. Thread: any. */
+/* spelling.h -- normalizes the names of settings and booleans, so that their spellings compare equal. Thread: any. */
 #ifndef RK_SETTINGS_SPELLING_H
 #define RK_SETTINGS_SPELLING_H
 
@@ -13,5 +13,11 @@ enum matching {
 
 struct rk_bytes spelling_normalize(struct arena *arena, struct rk_bytes text,
                                    enum matching matching);
+
+/* `echo` appends a line break, and .properties files keep trailing spaces. */
+struct rk_bytes spelling_trim(struct rk_bytes text);
+
+/* Returns "true" or "false" for true, false, on, off, yes and no in any case, and otherwise NULL. Trims the text. */
+const char *spelling_boolean(struct rk_bytes text);
 
 #endif

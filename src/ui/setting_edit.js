@@ -101,11 +101,20 @@ function fileOf(format, names, json, patch) {
   return `${names.join('.').replace(/[\\ =:#!]/g, '\\$&')}=${json.replace(/^"|"$/g, '').replace(/^ /, '\\ ')}\n`;
 }
 
+/** @param {Setting} setting */
+const isBoolean = ({ Value }) => Value === 'true' || Value === 'false';
+
 /**
  * Reads a value like `raftkv kv patch`, but rejects broken JSON. The result is text, so that numbers keep their digits.
- * @param {string} text
+ * @param {string} text @param {Setting} setting
  */
-function jsonOf(text) {
+function jsonOf(text, setting) {
+  if (isBoolean(setting) && !/^\s*(["[{]|null\s*$)/.test(text)) {
+    if (!/^\s*(true|on|yes|false|off|no)\s*$/i.test(text)) {
+      throw new Error('The setting is a boolean. Write true, false, on, off, yes or no, or put a string in double quotes.');
+    }
+    return String(/true|on|yes/i.test(text));
+  }
   try {
     JSON.parse(text);
     return text.trim();
@@ -159,8 +168,9 @@ async function review({ Name }, { Path }, plan, message) {
 }
 
 /** @param {Target} target @param {HTMLInputElement} radio @param {Setting} setting */
-function targetView({ key, isFile, isSource, users, isFiltered, obstacle }, radio, { Value }) {
-  const losesType = !isFile && !isSource && !obstacle && Value !== undefined && !Value.startsWith('"');
+function targetView({ key, isFile, isSource, users, isFiltered, obstacle }, radio, setting) {
+  const { Value } = setting;
+  const losesType = !isFile && !isSource && !obstacle && Value !== undefined && !Value.startsWith('"') && !isBoolean(setting);
   const reach = users > 1 ? `Shared: affects up to ${count(users, 'app')}` : `${isFiltered ? 'Affects' : 'Own layer: affects only'} this app`;
   return div('', h('label', {}, radio, span('', span('mono', visible(key)), ' ', isSource && span('tag', 'source'),
     span(users > 1 ? 'reach shared' : 'reach', reach, isFiltered && ', and perhaps apps that your token cannot see'))),
@@ -186,7 +196,7 @@ async function edit(app, setting) {
     if (!target) {
       throw new Error('This setting can be changed only by editing its key.');
     }
-    const plan = await planOf(target, setting.Pointer, jsonOf(value.value), isSpring, Number(number.value));
+    const plan = await planOf(target, setting.Pointer, jsonOf(value.value, setting), isSpring, Number(number.value));
     return await review(app, setting, plan, message).catch((error) => {
       if (error.violation && error.violation.Rule === 'document') {
         choice.replaceChildren(div('field', labelled('Document', number)));
@@ -195,7 +205,8 @@ async function edit(app, setting) {
     }) || STAY_OPEN;
   };
   const isSaved = openDialog({ title: `Change ${visible(setting.Path)} of ${app.Name}`, verb: 'Review', size: 'medium', submit },
-    div('field', labelled('Value', value), h('p', { class: 'muted' }, 'Text that is not JSON is a string. null removes the setting from the layer.')),
+    div('field', labelled('Value', value), h('p', { class: 'muted' },
+      isBoolean(setting) ? 'Write true or false. ' : 'Text that is not JSON is a string. ', 'null removes the setting from the layer.')),
     h('fieldset', { class: 'targets' }, h('legend', {}, 'Save it in'), ...targets.map((target, at) => targetView(target, radios[at], setting))),
     choice,
     first && first.users > 1 && notice('warn', `${app.Name} has no layer of its own that can override this setting here.`));

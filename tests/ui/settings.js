@@ -123,6 +123,18 @@ exports['the save of a shared key previews its apps, and follows each of them'] 
   await page.misses('button', 'Roll back to this version');
 };
 
+exports['a boolean takes on and off, and no other word'] = async ({ page }) => {
+  const { node } = await open(page, 'apps?app=orders/staging');
+  const key = 'config/orders/base.json';
+  await review(page, 'debug', 'disabled', key);
+  await page.sees('dialog .notice.bad', 'The setting is a boolean.');
+  await page.type('dialog .field input', 'Off');
+  await page.press('Enter');
+  await page.click('dialog ~ dialog button', 'Save');
+  await page.misses('dialog');
+  assert.strictEqual(JSON.parse(await node.value(key)).debug, false);
+};
+
 exports['a setting is saved in its source only if that is as it was previewed'] = async ({ page }) => {
   const { node } = await open(page, 'apps?app=mail/staging');
   const key = 'config/mail/base.json';

@@ -6,10 +6,12 @@
 #include "base/equal.h"
 #include "base/text/json_check.h"
 #include "base/utf8.h"
+#include "cli/call.h"
 #include "cli/kv/setting_name.h"
 #include "cli/output.h"
 #include "settings/cursor.h"
 #include "settings/quote.h"
+#include "settings/spelling.h"
 
 /* The named settings and their parents form a tree. */
 struct edit {
@@ -140,6 +142,70 @@ static void nesting_warn(struct merge_patch *patch, const char *assignment,
     }
 }
 
+/* Whether an app that has the key as a layer gets a boolean at this place from another layer. */
+static bool is_boolean_in_app(const struct cli *cli, struct rk_bytes key,
+                              const struct setting_place *place)
+{
+    struct call listing = call_begin(cli, "GET", "/v1/apps/hotfix", NULL);
+    bool is_boolean = false;
+
+    url_parameter(&listing.url, "key", (const char *)key.data);
+    const json_t *apps = call_send(&listing) ? call_json(&listing) : NULL;
+    for (size_t i = 0; !is_boolean && i < json_array_size(apps); i++) {
+        struct call app =
+            call_begin(cli, "GET", "/v1/app/", json_string_value(json_array_get(apps, i)));
+        app.is_paced = true;
+        const json_t *value = call_send(&app) ? call_json(&app) : NULL;
+        for (const struct setting_step *at = place->steps; at < place->steps + place->count; at++) {
+            value = json_object_getn(value, (const char *)at->name.data, at->name.size);
+        }
+        is_boolean = json_is_boolean(value);
+        call_done(&app);
+    }
+    call_done(&listing);
+    return is_boolean;
+}
+
+/* Whether the text becomes a boolean, or else is refused. JSON other than a number states its own type. */
+static bool wants_boolean(const struct cli *cli, struct rk_bytes key, enum settings_format format,
+                          const struct setting_place *place, const char *text)
+{
+    const struct document_node *old = place->steps[place->count - 1].old;
+    struct rk_bytes json;
+
+    if (is_json(text, &json) && strchr("tfn\"[{", json.data[0]) != NULL) {
+        return false;
+    }
+    return old != NULL
+               ? old->kind == DOCUMENT_BOOLEAN
+               : !settings_format_is_flat(format) && spelling_boolean(rk_bytes_of(text)) != NULL &&
+                     is_boolean_in_app(cli, key, place);
+}
+
+/* Sets edit->json. */
+static void value_take(const char *assignment, struct rk_bytes stored, struct settings_value *value,
+                       struct edit *edit, struct merge_patch *patch)
+{
+    const char *text = setting_name_seek(assignment, "=") + 1;
+    const struct document_node *old = edit->step.old;
+    const bool is_typed = is_json(text, &edit->json);
+    struct rk_buf *scratch = &patch->body;
+
+    if (!is_typed || stays_string(stored, value->format, old, edit->json)) {
+        quote_json(scratch, rk_bytes_of(text));
+        edit->json = arena_copy(&value->arena, rk_buf_bytes(scratch));
+        if (is_typed && !settings_format_is_flat(value->format)) {
+            warning_write(patch, assignment,
+                          "the value is stored as a string, like the old one; for a number or "
+                          "a boolean, pass a whole patch such as '{\"port\": 8080}'");
+        } else if (is_typed && *text == '[' && value->format == SETTINGS_PROPERTIES) {
+            warning_write(
+                patch, assignment,
+                "the brackets are stored as text, because the old value is no numbered list");
+        }
+    }
+}
+
 /* ---- the tree ---- */
 
 /* A merge patch that removes such a setting would replace the parent's value with {}. */
@@ -256,19 +322,16 @@ enum cli_exit merge_patch_build(const struct cli *cli, const char *const *assign
                     "an earlier argument sets the same setting, its parent or a part of it"));
             return CLI_USAGE;
         }
-        const bool is_typed = is_json(text, &edit->json);
-        if (!is_typed || stays_string(source->text, value->format, edit->step.old, edit->json)) {
-            quote_json(scratch, rk_bytes_of(text));
-            edit->json = arena_copy(&value->arena, rk_buf_bytes(scratch));
-            if (is_typed && !settings_format_is_flat(value->format)) {
-                warning_write(patch, assignments[i],
-                              "the value is stored as a string, like the old one; for a number or "
-                              "a boolean, pass a whole patch such as '{\"port\": 8080}'");
-            } else if (is_typed && *text == '[' && value->format == SETTINGS_PROPERTIES) {
-                warning_write(
-                    patch, assignments[i],
-                    "the brackets are stored as text, because the old value is no numbered list");
-            }
+        const char *boolean = spelling_boolean(rk_bytes_of(text));
+        if (!wants_boolean(cli, source->key, value->format, &place, text)) {
+            value_take(assignments[i], source->text, value, edit, patch);
+        } else if (boolean != NULL) {
+            edit->json = rk_bytes_of(boolean);
+        } else {
+            name_report(cli, assignments[i],
+                        rk_bytes_of("the setting is a boolean; write true, false, on, off, yes or "
+                                    "no, or pass a whole patch to change its type"));
+            return CLI_REFUSED;
         }
         nesting_warn(patch, assignments[i], &place);
         patch->document =
