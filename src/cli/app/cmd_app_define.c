@@ -1,6 +1,7 @@
 /* raftkv app set, apply, show and delete: manage the definitions of apps. */
 #include <stdlib.h>
 
+#include "base/equal.h"
 #include "base/net/http_status.h"
 #include "cli/app/app_definition.h"
 #include "cli/app/app_summary.h"
@@ -81,6 +82,28 @@ static json_t *layers_of_flags(const struct args *args)
     return layers;
 }
 
+/* A layer that the token may not read has no name, so it counts as dropped. */
+static bool layers_are_kept(const struct cli *cli, const json_t *present, const json_t *wanted)
+{
+    bool are_kept = true;
+
+    for (size_t i = 0; i < json_array_size(present); i++) {
+        const struct rk_bytes name = reply_bytes(json_array_get(present, i), "Name");
+        size_t at = 0;
+        while (at < json_array_size(wanted) &&
+               !rk_bytes_equal(name, reply_bytes(json_array_get(wanted, at), "Name"))) {
+            at++;
+        }
+        if (at == json_array_size(wanted)) {
+            fprintf(cli->err, "raftkv: %s: the app would lose the layer ", cli->what);
+            output_escaped(cli->err, name.size > 0 ? name : rk_bytes_of("that is hidden"));
+            fputc('\n', cli->err);
+            are_kept = false;
+        }
+    }
+    return are_kept;
+}
+
 static enum cli_exit definition_edit(const struct cli *cli, const struct args *args,
                                      json_t *definition)
 {
@@ -100,7 +123,15 @@ static enum cli_exit definition_edit(const struct cli *cli, const struct args *a
         }
     }
     if (has_layers) {
-        json_object_set_new(definition, "Layers", layers_of_flags(args));
+        json_t *wanted = layers_of_flags(args);
+        const bool is_meant =
+            args_has(args, ARGS_OVERWRITE) || layers_are_kept(cli, layers, wanted);
+        json_object_set_new(definition, "Layers", wanted);
+        if (!is_meant) {
+            return cli_fail(cli, CLI_REFUSED,
+                            "nothing was changed; list every layer that the app should have, or "
+                            "pass --overwrite to drop the others");
+        }
     }
     for (const struct app_field *field = app_fields; field < app_fields + app_fields_count;
          field++) {
