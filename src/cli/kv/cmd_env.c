@@ -22,7 +22,10 @@ static const struct cache_kind env_cache = {
 
 struct env {
     const struct args *args;
-    char prefix[RK_KEY_SIZE_MAX + 1];
+    char folders[RK_KEY_SIZE_MAX + 1];        /* the prefixes, each with its NUL */
+    char source[RK_KEY_SIZE_MAX + 1];         /* the same, separated by spaces */
+    const char *prefixes[ARGS_WORDS_MAX + 1]; /* in `folders`; ends with NULL */
+    const char *listed[ARGS_WORDS_MAX + 1];   /* those that are not inside another */
     struct child child;
     struct listing_watch keys;
     struct variables latest;   /* from the last listing, valid or not */
@@ -64,11 +67,13 @@ static bool settings_accept(struct env *env)
 {
     const bool is_empty = json_array_size(env->keys.entries) == 0;
     const bool lacks_keys =
-        args_has(env->args, ARGS_REQUIRE_KEYS) && json_object_size(env->latest.by_name) == 0;
+        !args_has(env->args, ARGS_NO_REQUIRE_KEYS) && json_object_size(env->latest.by_name) == 0;
 
-    if (is_empty || lacks_keys) {
-        cli_note(env->child.cli, "there are no %skeys under \"%s\"", is_empty ? "" : "usable ",
-                 env->prefix);
+    if (lacks_keys) {
+        cli_note(env->child.cli,
+                 "there are no %skeys under \"%s\"; to run the command without any, pass "
+                 "--no-require-keys",
+                 is_empty ? "" : "usable ", env->source);
     }
     if (lacks_keys || !settings_validate(env)) {
         return false;
@@ -228,8 +233,10 @@ static int first_settings_run(struct env *env)
 
 static enum cli_exit env_run(struct env *env)
 {
-    listing_watch_init(&env->keys, &env->child, env->args,
-                       (struct listing_source){.name = env->prefix});
+    listing_watch_init(
+        &env->keys, &env->child, env->args,
+        (struct listing_source){.name = env->listed[0],
+                                .others = env->listed[1] != NULL ? env->listed + 1 : NULL});
     const int begun = keys_begin(env);
     const int status = begun == CLI_DONE ? first_settings_run(env) : begun;
 
@@ -239,28 +246,67 @@ static enum cli_exit env_run(struct env *env)
     return child_close(&env->child, status);
 }
 
+/* Of equal prefixes, only the first is listed. */
+static bool is_inside_another(const char *const *prefixes, const char *const *prefix)
+{
+    for (const char *const *other = prefixes; *other != NULL; other++) {
+        if (rk_bytes_has_prefix(rk_bytes_of(*prefix), rk_bytes_of(*other)) &&
+            (other < prefix || strlen(*other) < strlen(*prefix))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool prefixes_read(struct env *env, const struct cli *cli, uint32_t count)
+{
+    char folder[RK_KEY_SIZE_MAX + 1];
+    size_t size = 0;
+
+    for (uint32_t i = 0; i < count; i++) {
+        if (!listing_prefix_check(cli, env->args, env->args->words[1 + i])) {
+            return false;
+        }
+        if (!key_folder_prefix(env->args->words[1 + i], folder) ||
+            size + strlen(folder) > RK_KEY_SIZE_MAX) {
+            cli_note(cli, "the %s too long", count == 1 ? "prefix is" : "prefixes are");
+            return false;
+        }
+        env->prefixes[i] = memcpy(env->folders + size, folder, strlen(folder) + 1);
+        (void)snprintf(env->source + size, sizeof(env->source) - size, "%s%s", folder,
+                       i + 1 < count ? " " : "");
+        size += strlen(folder) + 1;
+    }
+    for (uint32_t i = 0, listed_count = 0; i < count; i++) {
+        if (!is_inside_another(env->prefixes, &env->prefixes[i])) {
+            env->listed[listed_count++] = env->prefixes[i];
+        }
+    }
+    return true;
+}
+
 enum cli_exit cmd_env(struct cli *cli, const struct args *args)
 {
     const bool is_once = args_has(args, ARGS_ONCE);
+    const uint32_t words_before = args->words_count - args->words_behind;
     const struct supervisor_command command = {.what = "env",
-                                               .argv = args_command(args, 2),
+                                               .argv = args_command(args, words_before),
                                                .leftovers =
                                                    is_once ? SUPERVISOR_LEAVE : SUPERVISOR_END};
     struct env env = {
         .args = args,
-        .latest = {.err = cli->err, .args = args},
+        .latest = {.err = cli->err, .args = args, .prefixes = env.prefixes},
         .accepted = {.args = args},
-        .cache = {.kind = &env_cache, .err = cli->err, .path = args->cache, .source = env.prefix}};
+        .cache = {.kind = &env_cache, .err = cli->err, .path = args->cache, .source = env.source}};
 
-    if (command.argv == NULL) {
+    if (command.argv == NULL || words_before < 2) {
         return cli_usage(cli, args);
     }
     if (args_has(args, ARGS_VALIDATE_TIMEOUT) && args->validate == NULL) {
         return cli_fail(cli, CLI_USAGE, "--validate-timeout requires --validate");
     }
-    if (!key_folder_prefix(args->words[1], env.prefix)) {
-        return cli_fail(cli, CLI_USAGE, "the prefix is too long");
+    if (!prefixes_read(&env, cli, words_before - 1)) {
+        return CLI_USAGE;
     }
-    env.latest.prefix_size = strlen(env.prefix);
     return child_open(&env.child, cli, args, command) ? env_run(&env) : CLI_REFUSED;
 }

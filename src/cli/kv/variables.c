@@ -16,6 +16,8 @@ struct taking {
     const struct variables *before;
     json_t *by_name;
     json_t *warned;
+    size_t prefix_size; /* of the current prefix */
+    json_t *own_names;  /* the variables that it has set */
     size_t room;        /* bytes that the environment may still grow by */
     struct rk_buf text; /* "NAME=value" of the current key */
 };
@@ -49,9 +51,10 @@ static bool is_shell_name(const uint8_t *name, size_t size)
 }
 
 /* Returns false if the key is not a valid variable name. */
-static bool name_append(const struct variables *variables, struct rk_bytes key, struct rk_buf *text)
+static bool name_append(const struct variables *variables, struct rk_bytes key, size_t prefix_size,
+                        struct rk_buf *text)
 {
-    for (size_t i = variables->prefix_size; i < key.size; i++) {
+    for (size_t i = prefix_size; i < key.size; i++) {
         const bool is_replaced = args_has(variables->args, ARGS_SANITIZE) && !is_plain(key.data[i]);
         const uint8_t byte = is_replaced ? '_' : key.data[i];
         const bool is_raised = args_has(variables->args, ARGS_UPCASE) && byte >= 'a' && byte <= 'z';
@@ -86,8 +89,11 @@ static const char *variable_add(struct taking *taking, size_t name_size)
 {
     const char *text = (const char *)taking->text.data;
     char name[NAME_SIZE];
-    const bool is_second = json_object_get(taking->by_name, name_of(text, name)) != NULL;
+    const bool is_second = json_object_get(taking->own_names, name_of(text, name)) != NULL;
+    const json_t *replaced = json_object_get(taking->by_name, name);
 
+    taking->room += replaced != NULL ? json_string_length(replaced) + 1 + sizeof(char *) : 0;
+    (void)json_object_set_new_nocheck(taking->own_names, name, json_true());
     (void)json_object_set_new_nocheck(taking->by_name, name,
                                       json_stringn_nocheck(text, taking->text.size));
     taking->room -= taking->text.size + 1 + sizeof(char *);
@@ -102,11 +108,11 @@ static const char *variable_add(struct taking *taking, size_t name_size)
 static const char *key_take(struct taking *taking, const json_t *entry, struct rk_bytes key)
 {
     rk_buf_reset(&taking->text);
-    if (key.size <= taking->before->prefix_size) {
+    if (key.size <= taking->prefix_size) {
         return "is left out: it has no name after the prefix";
     }
     if (json_object_get(entry, "KeyBytes") != NULL ||
-        !name_append(taking->before, key, &taking->text)) {
+        !name_append(taking->before, key, taking->prefix_size, &taking->text)) {
         return "is left out: its name has '=', a control byte, or is not UTF-8";
     }
     const size_t name_size = taking->text.size;
@@ -142,6 +148,19 @@ static void entry_take(struct taking *taking, const json_t *entry)
     }
 }
 
+/* Whether `prefix` is the longest one of the entry's key. */
+static bool belongs_to(const struct variables *variables, const json_t *entry, const char *prefix)
+{
+    const struct rk_bytes key = reply_bytes(entry, "Key");
+    bool belongs = rk_bytes_has_prefix(key, rk_bytes_of(prefix));
+
+    for (const char *const *other = variables->prefixes; belongs && *other != NULL; other++) {
+        belongs =
+            strlen(*other) <= strlen(prefix) || !rk_bytes_has_prefix(key, rk_bytes_of(*other));
+    }
+    return belongs;
+}
+
 void variables_done(struct variables *variables)
 {
     json_decref(variables->by_name);
@@ -162,8 +181,15 @@ bool variables_take(struct variables *variables, const json_t *entries)
                             .room = variables_room()};
 
     rk_buf_init(&taking.text, 2 * RK_VALUE_SIZE_MAX);
-    for (size_t i = 0; i < json_array_size(entries); i++) {
-        entry_take(&taking, json_array_get(entries, i));
+    for (const char *const *prefix = variables->prefixes; *prefix != NULL; prefix++) {
+        taking.prefix_size = strlen(*prefix);
+        taking.own_names = json_object();
+        for (size_t i = 0; i < json_array_size(entries); i++) {
+            if (belongs_to(variables, json_array_get(entries, i), *prefix)) {
+                entry_take(&taking, json_array_get(entries, i));
+            }
+        }
+        json_decref(taking.own_names);
     }
     rk_buf_done(&taking.text);
     const bool has_changed = !json_equal(taking.by_name, variables->by_name);

@@ -1,6 +1,6 @@
 /* variables.h -- converts keys to environment variables for a command.
  *
- * A variable's name is its key without the prefix, after --sanitize and --upcase. A key that cannot be
+ * A variable's name is its key without the longest of its prefixes, after --sanitize and --upcase. A key that cannot be
  * converted is skipped, with a single warning for as long as the problem lasts. Values are never printed.
  *
  * Thread: the main one. Memory: variables_done() frees. */
@@ -16,9 +16,9 @@ enum { VARIABLE_SIZE_MAX = (128 << 10) - 1 }; /* Linux's limit for one "NAME=val
 struct variables {
     FILE *err;
     const struct args *args;
-    size_t prefix_size;
-    json_t *by_name; /* name -> "NAME=value"; NULL before the first listing */
-    json_t *warned;  /* key -> its warning in the last listing */
+    const char *const *prefixes; /* ends with NULL; a later one overrides an earlier one */
+    json_t *by_name;             /* name -> "NAME=value"; NULL before the first listing */
+    json_t *warned;              /* key -> its warning in the last listing */
 };
 
 void variables_done(struct variables *variables);

@@ -4,22 +4,37 @@
 
 #include "base/assert.h"
 #include "base/clock.h"
+#include "base/equal.h"
 #include "base/min.h"
 #include "base/net/http_status.h"
 #include "base/text/parse.h"
 #include "cli/advice.h"
 #include "cli/backoff.h"
 #include "cli/first_read.h"
+#include "cli/input.h"
 #include "cli/readable.h"
 #include "cli/url.h"
 
 enum {
     WAIT_MS = 20 * 1000, /* blocking query wait; bounds the time to notice a hung node */
     ANSWER_MS = 10 * 1000,
-    TURN_MS = 50, /* minimum pause between blocking queries */
+    TURN_MS = 50,   /* minimum pause between blocking queries */
+    POLL_MS = 1000, /* for several prefixes */
+    PASSES_MAX = 5,
     RETRY_MS = 500,
     LISTING_SIZE_MAX = 64 << 20,
 };
+
+bool listing_prefix_check(const struct cli *cli, const struct args *args, const char *prefix)
+{
+    const bool is_meant = prefix[strspn(prefix, "/")] != '\0' || args_has(args, ARGS_ALL);
+
+    if (!is_meant) {
+        cli_note(cli,
+                 "the prefix is empty; to give the command every key of the store, pass --all");
+    }
+    return is_meant;
+}
 
 void listing_watch_init(struct listing_watch *watch, struct child *child, const struct args *args,
                         struct listing_source source)
@@ -27,6 +42,7 @@ void listing_watch_init(struct listing_watch *watch, struct child *child, const 
     *watch =
         (struct listing_watch){.child = child, .source = source, .timeout_ms = args->timeout_ms};
     watch->debounce_ms = args->debounce_ms;
+    watch->refuses_hidden = !source.is_of_service && !args_has(args, ARGS_NO_REQUIRE_KEYS);
     rk_buf_init(&watch->listing, LISTING_SIZE_MAX);
     rk_buf_init(&watch->answer.body, LISTING_SIZE_MAX);
 }
@@ -38,14 +54,25 @@ void listing_watch_done(struct listing_watch *watch)
     client_response_done(&watch->answer);
 }
 
-static void ask(struct listing_watch *watch, uint32_t wait_ms)
+/* A 404 without X-Consul-Index comes from a proxy and does not mean that the keys were deleted. */
+static struct rk_bytes listing_of(const struct client_response *answer)
+{
+    if (answer->status == HTTP_STATUS_NOT_FOUND && answer->index != 0) {
+        return (struct rk_bytes){.data = (const uint8_t *)"[]", .size = 2};
+    }
+    return answer->status == HTTP_STATUS_OK ? rk_buf_bytes(&answer->body)
+                                            : (struct rk_bytes){.size = 0};
+}
+
+/* Returns false if the response is a denial, because the token may not read enough. A node reports only whether the
+ * rules could hide a key, and not whether such a key exists. */
+static bool ask(struct listing_watch *watch, const char *name, uint32_t wait_ms)
 {
     struct client_request request = {
         .method = "GET", .timeout_ms = ANSWER_MS + wait_ms, .is_blocking = wait_ms > 0};
     struct rk_buf url;
 
-    url_begin(&url, watch->source.is_of_service ? "/v1/health/service/" : "/v1/kv/",
-              watch->source.name);
+    url_begin(&url, watch->source.is_of_service ? "/v1/health/service/" : "/v1/kv/", name);
     rk_buf_append_text(&url, watch->source.is_of_service ? watch->source.query : "?recurse");
     if (wait_ms > 0) {
         url_number(&url, "index", watch->index);
@@ -57,6 +84,66 @@ static void ask(struct listing_watch *watch, uint32_t wait_ms)
     memcpy(request.interrupts, watch->child->interrupts, sizeof(request.interrupts));
     client_call(&request, &watch->answer);
     rk_buf_done(&url);
+    if (watch->refuses_hidden && watch->answer.readable.extent == CLIENT_READS_SOME) {
+        readable_deny(watch->child->cli, name, &watch->answer);
+        watch->answer.advice = "grant the token that right, or pass --no-require-keys to run the "
+                               "command without those keys";
+        return false;
+    }
+    return readable_require(watch->child->cli, name, &watch->answer);
+}
+
+/* Lists each prefix, and leaves all the keys in watch->answer, or else the response that failed. */
+static bool ask_each(struct listing_watch *watch)
+{
+    struct client_response *answer = &watch->answer;
+    struct client_readable readable = {.extent = CLIENT_READS_UNKNOWN};
+    const char *const *next = watch->source.others;
+    uint64_t index = 0;
+    struct rk_buf all;
+
+    rk_buf_init(&all, LISTING_SIZE_MAX);
+    for (const char *name = watch->source.name; name != NULL; name = *next++) {
+        const bool is_readable = ask(watch, name, 0);
+        const struct rk_bytes text = input_trim(listing_of(answer));
+        if (!is_readable || text.size < strlen("[]") || text.data[0] != '[') {
+            rk_buf_done(&all);
+            return is_readable;
+        }
+        if (text.size > strlen("[]")) {
+            rk_buf_append_byte(&all, all.size == 0 ? '[' : ',');
+            rk_buf_append(&all, text.data + 1, text.size - strlen("[]"));
+        }
+        index = rk_max_u64(index, answer->index);
+        readable = readable.extent == CLIENT_READS_SOME ? readable : answer->readable;
+    }
+    rk_buf_append_text(&all, all.size == 0 ? "[]" : "]");
+    rk_buf_done(&answer->body);
+    answer->body = all;
+    answer->status = HTTP_STATUS_OK;
+    answer->index = index;
+    answer->readable = readable;
+    return true;
+}
+
+/* A transaction can fall between two requests. If a pass gives the same keys as the one before, none did. */
+static bool ask_all(struct listing_watch *watch)
+{
+    struct rk_bytes before = rk_buf_bytes(&watch->listing);
+    bool is_readable = ask_each(watch);
+    struct rk_buf copy;
+
+    rk_buf_init(&copy, LISTING_SIZE_MAX);
+    for (uint32_t i = 1; i < PASSES_MAX && watch->answer.status == HTTP_STATUS_OK &&
+                         !rk_bytes_equal(before, rk_buf_bytes(&watch->answer.body));
+         i++) {
+        rk_buf_reset(&copy);
+        rk_buf_append(&copy, watch->answer.body.data, watch->answer.body.size);
+        before = rk_buf_bytes(&copy);
+        is_readable = ask_each(watch);
+    }
+    rk_buf_done(&copy);
+    return is_readable;
 }
 
 /* The keys of `entries`, or the catalog nodes of its instances, as the names of an object. */
@@ -211,22 +298,12 @@ static enum update listing_replace(struct listing_watch *watch, struct rk_bytes 
     return UPDATE_TAKEN;
 }
 
-/* A 404 without X-Consul-Index comes from a proxy and does not mean that the keys were deleted. */
-static struct rk_bytes listing_of(const struct client_response *answer)
-{
-    if (answer->status == HTTP_STATUS_NOT_FOUND && answer->index != 0) {
-        return (struct rk_bytes){.data = (const uint8_t *)"[]", .size = 2};
-    }
-    return answer->status == HTTP_STATUS_OK ? rk_buf_bytes(&answer->body)
-                                            : (struct rk_bytes){.size = 0};
-}
-
 /* With `wait_ms`, the request is a blocking query. */
 static bool listing_read(struct listing_watch *watch, uint32_t wait_ms)
 {
-    ask(watch, wait_ms);
     const bool is_readable =
-        readable_require(watch->child->cli, watch->source.name, &watch->answer);
+        watch->source.others != NULL ? ask_all(watch) : ask(watch, watch->source.name, wait_ms);
+
     watch->is_foreign = is_denied_by_other_cluster(watch, watch->cluster);
     if (!is_readable || watch->is_foreign) {
         return false;
@@ -345,7 +422,10 @@ static uint64_t rest_ms(const struct listing_watch *watch)
     if (watch->is_failing) {
         return jitter_ms(RETRY_MS);
     }
-    return watch->changes > 0 ? watch->debounce_ms : TURN_MS;
+    if (watch->changes > 0) {
+        return watch->debounce_ms;
+    }
+    return watch->source.others != NULL ? POLL_MS : TURN_MS;
 }
 
 /* The first read after an outage sends no index, because a recovery may have lost the last one. */

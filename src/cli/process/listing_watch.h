@@ -5,6 +5,8 @@
  * because the token may no longer read it counts as an outage, and the last listing stays. So does a response from a
  * different cluster that has none of the entries, such as a new cluster whose backup is not yet restored.
  *
+ * A blocking query has only one prefix. Several prefixes are therefore polled, and their keys form one listing.
+ *
  * Thread: the main one. Memory: listing_watch_done() frees.
  */
 #ifndef RK_CLI_PROCESS_LISTING_WATCH_H
@@ -22,6 +24,8 @@ struct listing_source {
     const char *name;  /* a key prefix or a service, at most RK_KEY_SIZE_MAX bytes */
     const char *query; /* for a service: "" or "?..." with the filters, percent-encoded */
     bool is_of_service;
+    /* Further prefixes, ending with NULL, or NULL. None of them, nor `name`, may begin with another. */
+    const char *const *others;
 };
 
 struct listing_watch {
@@ -40,10 +44,14 @@ struct listing_watch {
     bool is_denied;                       /* its cause was a rejected token or certificate */
     bool is_foreign;     /* `answer` is from a different cluster, and was not used */
     bool was_foreign;    /* the different cluster has been reported */
+    bool refuses_hidden; /* a listing that may omit a key is a denial */
     bool ends_at_denial; /* set by the caller: rejected credentials end the watch */
     bool has_ended;      /* ended by rejected credentials; the caller reports `answer` */
     struct client_response answer;
 };
+
+/* Checks a prefix whose keys a command is to get, because an unset variable would give it the whole store. Reports a failure. */
+bool listing_prefix_check(const struct cli *cli, const struct args *args, const char *prefix);
 
 /* `child` and the strings of `source` are borrowed. */
 void listing_watch_init(struct listing_watch *watch, struct child *child, const struct args *args,

@@ -194,6 +194,9 @@ enum cli_exit watch_handler_run(struct cli *cli, const struct args *args,
     if (command.argv == NULL || (source.is_of_service && *source.name == '\0')) {
         return cli_usage(cli, args);
     }
+    if (!source.is_of_service && !listing_prefix_check(cli, args, source.name)) {
+        return CLI_USAGE;
+    }
     if (strlen(source.name) > RK_KEY_SIZE_MAX) {
         return cli_fail(cli, CLI_USAGE, "the %s is too long",
                         source.is_of_service ? "name" : "prefix");

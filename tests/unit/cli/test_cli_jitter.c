@@ -28,7 +28,7 @@ static const struct {
 } commands[] = {
     {{"raftkv", "kv", "watch", "a"}, {OK ": \n\n"}},
     {{"raftkv", "env", "a", "--timeout=1m", PROGRAM}, {NULL}},
-    {{"raftkv", "env", "a", PROGRAM}, {OK "[]"}},
+    {{"raftkv", "env", "a", "--no-require-keys", PROGRAM}, {OK "[]"}},
     {{"raftkv", "lock", "a", PROGRAM}, {NULL}},
     {{"raftkv", "service", "run", "web", "--port=80", "--node=h", "--ttl=3s", PROGRAM},
      {OK "{}", OK}},

@@ -62,12 +62,11 @@ static const struct {
     {KEYS(1, KEY("a", "MQAx")), "", "app/a is left out: its value has a NUL"},
     {KEYS(1, KEY("", "MQ==")), "", "app/ is left out: it has no name"},
     {KEYS(1, KEY("a.b", "/wo=")), "a.b=\xff\n\n", "app/a.b is set, but shells"},
-    {NO_KEYS, "", "there are no keys under \"app/\""},
 };
 
 START_TEST(env_names_what_cannot_be_a_variable)
 {
-    START("env", "app", "--once", "--pristine", "--", "env");
+    START("env", "app", "--once", "--pristine", "--no-require-keys", "--", "env");
     node_serve(READ, odd[_i].answer);
     process_prints(odd[_i].set);
     ck_assert_int_eq(process_end(), 0);
@@ -81,7 +80,7 @@ START_TEST(env_leaves_out_a_value_that_is_too_large)
     static char answer[200 * 1000];
 
     (void)snprintf(answer, sizeof(answer), KEYS(1, KEY("a", "%0174760d")), 0);
-    START("env", "app", "--once", "--pristine", "--", "env");
+    START("env", "app", "--once", "--pristine", "--no-require-keys", "--", "env");
     node_serve(READ, answer);
     ck_assert_int_eq(process_end(), 0);
     ck_assert_contains(err_text, "app/a is left out: a variable must be smaller");
@@ -90,7 +89,7 @@ END_TEST
 
 START_TEST(env_restarts_once_for_a_burst)
 {
-    START(ENV, SERVER);
+    START(ENV, "--no-require-keys", SERVER);
     begin();
     node_serve(WAIT(1), KEYS(2, A2));
     node_serve(READ, KEYS(3, A3));
@@ -135,7 +134,7 @@ END_TEST
 
 START_TEST(env_keeps_a_key_that_has_become_hidden)
 {
-    START(ENV, SERVER);
+    START(ENV, "--no-require-keys", SERVER);
     begin();
     node_serve(WAIT(1), SOME(1, "01", ""));
     node_serve("GET /v1/kv/app/a ", LACKS);
@@ -149,7 +148,7 @@ END_TEST
 
 START_TEST(env_trusts_a_deletion_under_unchanged_rules)
 {
-    START(ENV, SERVER);
+    START(ENV, "--no-require-keys", SERVER);
     node_serve(READ, SOME(1, "01", A1));
     process_prints("1\n");
     node_serve(WAIT(1), SOME(2, "01", ""));
@@ -157,6 +156,33 @@ START_TEST(env_trusts_a_deletion_under_unchanged_rules)
     node_serve(READ, SOME(2, "01", ""));
     process_prints("unset\n");
     server_end();
+}
+END_TEST
+
+#define READ_OTHER          "GET /v1/kv/other/?recurse "
+#define OTHER(name, base64) "{\"Key\":\"other/" name "\",\"Value\":\"" base64 "\"}"
+
+/* A transaction sets both keys to 2 between the first two requests. */
+START_TEST(env_never_sees_half_a_transaction_across_prefixes)
+{
+    START("env", "app", "other", "--once", "--", "printenv", "a", "b");
+    node_serve(READ, KEYS(1, A1));
+    for (int i = 0; i < 2; i++) {
+        node_serve(READ_OTHER, KEYS(2, OTHER("b", "Mg==")));
+        node_serve(READ, KEYS(2, A2));
+    }
+    node_serve(READ_OTHER, KEYS(2, OTHER("b", "Mg==")));
+    process_prints("2\n2\n");
+    ck_assert_int_eq(process_end(), 0);
+}
+END_TEST
+
+START_TEST(env_starts_nothing_if_a_later_prefix_cannot_be_read)
+{
+    START("env", "app", "other", "--once", SERVER);
+    node_serve(READ, KEYS(1, A1));
+    node_serve(READ_OTHER, ANSWER("404"));
+    ck_assert_int_eq(process_end(), CLI_REFUSED);
 }
 END_TEST
 
@@ -573,6 +599,8 @@ void env_tests_add(TCase *tcase)
                         sizeof(odd) / sizeof(odd[0]));
     tcase_add_test(tcase, env_leaves_out_a_value_that_is_too_large);
     tcase_add_test(tcase, env_restarts_once_for_a_burst);
+    tcase_add_test(tcase, env_never_sees_half_a_transaction_across_prefixes);
+    tcase_add_test(tcase, env_starts_nothing_if_a_later_prefix_cannot_be_read);
     tcase_add_test(tcase, env_restarts_though_the_keys_never_rest);
     tcase_add_test(tcase, env_does_not_restart_for_the_same_variables);
     tcase_add_loop_test(tcase, env_leaves_the_command_alone_in_an_outage, 0,

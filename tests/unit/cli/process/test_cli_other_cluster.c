@@ -19,7 +19,7 @@
 #define A1                  KEY("a", "MQ==")
 #define A2                  KEY("a", "Mg==")
 #define ALL                 A1 "," KEY("b", "") "," KEY("c", "")
-#define ENV                 "env", "app", "--debounce=1ms"
+#define ENV                 "env", "app", "--debounce=1ms", "--no-require-keys"
 #define SERVER              "--", "sh", "-c", "echo ${a-unset}; read status; exit $status"
 
 static void server_end(void)
@@ -85,7 +85,7 @@ static void cache_write(const char *cluster_field)
 
 static void once_prints(const char *answer, const char *text)
 {
-    START("env", "app", "--once", "--cache", cache, SERVER);
+    START("env", "app", "--once", "--no-require-keys", "--cache", cache, SERVER);
     node_serve(READ, answer);
     process_prints(text);
     server_end();
