@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"math"
 	"reflect"
 	"strconv"
 	"strings"
@@ -11,12 +12,14 @@ import (
 )
 
 var (
-	durationType    = reflect.TypeOf(time.Duration(0))
-	unmarshalerType = reflect.TypeOf((*json.Unmarshaler)(nil)).Elem()
+	durationType       = reflect.TypeOf(time.Duration(0))
+	quotedDurationType = reflect.TypeOf(quotedDuration(0))
+	unmarshalerType    = reflect.TypeOf((*json.Unmarshaler)(nil)).Elem()
 )
 
 // durationRewriter replaces the strings that will be decoded into a time.Duration with nanoseconds,
-// which is the only form that encoding/json accepts. It leaves all other bytes as they are.
+// which is the only form that encoding/json accepts. It leaves all other bytes as they are, but refuses a
+// number whose author is unlikely to have meant nanoseconds.
 type durationRewriter struct {
 	document []byte
 	decoder  *json.Decoder
@@ -25,9 +28,12 @@ type durationRewriter struct {
 	fields   map[reflect.Type][]field
 }
 
+// quotedDuration stands for a time.Duration with the option "string": a number in quotes.
+type quotedDuration time.Duration
+
 type field struct {
 	name string
-	kind reflect.Type // nil if the field has the option "string"
+	kind reflect.Type
 }
 
 func rewriteDurations(document []byte, target reflect.Type) ([]byte, error) {
@@ -45,8 +51,8 @@ func (r *durationRewriter) value(kind reflect.Type, path []string) error {
 	for kind != nil && kind.Kind() == reflect.Pointer {
 		kind = kind.Elem()
 	}
-	if kind == durationType {
-		return r.duration(path)
+	if kind == durationType || kind == quotedDurationType {
+		return r.duration(path, kind == quotedDurationType)
 	}
 	if kind == nil || reflect.PointerTo(kind).Implements(unmarshalerType) {
 		return r.decoder.Decode(new(json.RawMessage))
@@ -72,10 +78,18 @@ func (r *durationRewriter) value(kind reflect.Type, path []string) error {
 	return err
 }
 
-func (r *durationRewriter) duration(path []string) error {
+func (r *durationRewriter) duration(path []string, isQuoted bool) error {
 	var literal json.RawMessage
-	if err := r.decoder.Decode(&literal); err != nil || literal[0] != '"' {
+	if err := r.decoder.Decode(&literal); err != nil {
 		return err
+	}
+	if literal[0] != '"' || isQuoted {
+		number, err := strconv.ParseFloat(strings.Trim(string(literal), `"`), 64)
+		if err == nil && number != 0 && math.Abs(number) < float64(time.Millisecond) {
+			return fmt.Errorf(`%s: a number counts nanoseconds, and this one is less than a millisecond; `+
+				`write a duration with a unit, such as "30s"`, strings.Join(path, "."))
+		}
+		return nil // encoding/json reports any other fault
 	}
 	var text string
 	if err := json.Unmarshal(literal, &text); err != nil {
@@ -131,7 +145,7 @@ func fieldsOf(root reflect.Type) (fields []field) {
 				}
 				isEmbedded := it.Anonymous && kind.Kind() == reflect.Struct
 				if kind == durationType && strings.Contains(","+options+",", ",string,") {
-					kind = nil
+					kind = quotedDurationType
 				}
 				switch {
 				case it.Tag.Get("json") == "-" || !(it.IsExported() || isEmbedded):

@@ -29,7 +29,8 @@ func (s *Settings) Number() uint64 { return s.version.Number }
 
 // Decode copies the document into the value that target points to, like json.Unmarshal. In addition,
 // a time.Duration accepts a string such as "5s" or "1h30m", except inside a type that has its own
-// UnmarshalJSON. A number is still read as nanoseconds.
+// UnmarshalJSON. A number is read as nanoseconds, and is an error if that gives less than a
+// millisecond, except 0.
 func (s *Settings) Decode(target any) error {
 	document, err := rewriteDurations(s.document, reflect.TypeOf(target))
 	if err != nil {

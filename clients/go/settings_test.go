@@ -35,13 +35,13 @@ type durations struct {
 
 func TestDecodeReadsDurationsAndNothingElseDifferently(t *testing.T) {
 	settings := &Settings{document: []byte(`{"IDLE" : "1h30m" , "inner": {"inner": {"idle": "\u0035s"}}, "Shadowed": "5s",
-		"read_timeout": "-1.5ms", "pointer": "0", "POINTER": "1s", "number": 7, "quoted": "8", "skipped": "x",
-		"backoff": ["1s", null, 3], "routes": {"a": [{"wait": "2µs"}]}, "own": "5s", "raw": {"z": "<5s>", "a": 1e999},
+		"read_timeout": "-1.5ms", "pointer": "0", "POINTER": "1s", "number": 1000000, "quoted": "8000000", "skipped": "x",
+		"backoff": ["1s", null, 0], "routes": {"a": [{"wait": "2µs"}]}, "own": "5s", "raw": {"z": "<5s>", "a": 1e999},
 		"any": "5s", "unknown": [{"idle": "x"}]}`)}
 	wanted := durations{
 		limits:   limits{Idle: 90 * time.Minute, Inner: &limits{Inner: &limits{Idle: 5 * time.Second}}},
-		Shadowed: "5s", Read: -1500 * time.Microsecond, Pointer: new(time.Duration), Label: "1s", Number: 7, Quoted: 8,
-		Backoff: []time.Duration{time.Second, 0, 3},
+		Shadowed: "5s", Read: -1500 * time.Microsecond, Pointer: new(time.Duration), Label: "1s", Number: 1e6, Quoted: 8e6,
+		Backoff: []time.Duration{time.Second, 0, 0},
 		Routes:  map[string][1]struct{ Wait time.Duration }{"a": {{2000}}},
 		Own:     ownDuration{"5s"}, Raw: []byte(`{"z": "<5s>", "a": 1e999}`), Any: "5s",
 	}
@@ -56,6 +56,11 @@ func TestBadDurationNamesTheSetting(t *testing.T) {
 	for document, cause := range map[string]string{
 		`{"routes": {"a": [{"wait": "5"}]}}`: "routes.a.0.wait: expected a duration",
 		`{"backoff": ["1s", "1d"]}`:          "backoff.1: expected a duration",
+		`{"idle": 30}`:                       "idle: a number counts nanoseconds",
+		`{"pointer": 999999}`:                "pointer: a number counts nanoseconds",
+		`{"backoff": [0, -1]}`:               "backoff.1: a number counts nanoseconds",
+		`{"number": 0.5}`:                    "number: a number counts nanoseconds",
+		`{"quoted": "30"}`:                   "quoted: a number counts nanoseconds",
 		`{"idle": ""}`:                       "idle: expected a duration",
 		`{"idle": {"a": "5s"}}`:              "cannot unmarshal object",
 		`{"shadowed": ["5s"]}`:               "cannot unmarshal array",
