@@ -157,12 +157,12 @@ func (a *applier) call(settings *Settings) error {
 	}
 	problem := fmt.Errorf("the callback has been applying version %d for more than %v", settings.Number(), limit)
 	a.log(problem)
-	a.update(func() { a.stuck = problem.Error() })
+	a.update(func() { a.stuck, a.slowID = problem.Error(), settings.ID() })
 	if a.config.ApplyTimeout > 0 {
 		a.late, a.lateVersion = result, settings
 		return fmt.Errorf("%w within %v", errTimeout, limit)
 	}
-	defer a.update(func() { a.stuck = "" })
+	defer a.update(func() { a.stuck, a.slowID = "", "" })
 	return <-result
 }
 
@@ -176,6 +176,7 @@ func (a *applier) awaitLateCall() {
 	select {
 	case <-a.late:
 		a.late = nil
+		a.update(func() { a.slowID = "" })
 	case <-a.background.Done():
 		return
 	}

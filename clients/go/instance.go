@@ -34,6 +34,7 @@ type Instance struct {
 	mutex      sync.Mutex
 	state      state
 	stuck      string // why the instance is critical whatever SetHealth says
+	slowID     string // the version whose call of Apply has exceeded its limit and still runs
 	awaitsPort bool
 	traffic    traffic
 	isCounting bool
@@ -199,6 +200,10 @@ func (i *Instance) report() (state, *traffic) {
 	}
 	if i.stuck != "" {
 		current.Status, current.Output = "critical", excerpt(errors.New(i.stuck))
+	}
+	// The cluster must not blame the version that waits for this call.
+	if i.slowID != "" && len(i.offers) > 0 && current.Rejected == "" {
+		current.rejection = rejection{i.slowID, "error", current.Output}
 	}
 	if !i.isCounting {
 		return current, nil

@@ -180,6 +180,18 @@ static bool gets_another_chance(const struct visit *it)
              assignment->since_ms < it->subject->clock.judging_since_ms + doubt_ms));
 }
 
+/* Whether the instance never got to the candidate, because it still hangs in applying an earlier one. It looked healthy when it
+ * was chosen if that call had yet to time out. */
+static bool hangs_on_earlier_version(const struct visit *it, enum sm_rollout_reason trouble)
+{
+    const struct sm_app_instance *instance = it->instance;
+
+    return trouble == SM_ROLLOUT_NOT_READY && instance->own_health == SM_APP_CRITICAL &&
+           instance->report.reason == SM_APP_REASON_ERROR &&
+           instance->applied_number < instance->rejected_number &&
+           instance->rejected_number < instance->assignment.number;
+}
+
 static void troubled_add(const struct visit *it, enum sm_rollout_reason trouble)
 {
     const struct sm_app_assignment *assignment = &it->instance->assignment;
@@ -190,6 +202,11 @@ static void troubled_add(const struct visit *it, enum sm_rollout_reason trouble)
                   (struct sm_move){.kind = SM_MOVE_TO_CANDIDATE,
                                    .health_before = assignment->health_before,
                                    .slot = assignment->slot});
+    } else if (hangs_on_earlier_version(it, trouble)) {
+        /* As with any rejection, the slot is returned. Otherwise a small app would have none for the next canary. */
+        struct visit released = *it;
+        released.holds_slot = false;
+        group_add(&released, GROUP_UNCURED, move_to_stable(it));
     } else if (!sm_app_was_healthy(assignment)) {
         it->survey->tally.fleet.uncured_count += is_trying_cure(it);
         group_add(it, is_healthy(it) && !it->holds_slot ? GROUP_RECOVERED : GROUP_UNCURED,

@@ -1,4 +1,5 @@
 """The second part of the conformance suite: reading, callbacks, stops, counts and starts without a quorum."""
+import contextlib
 import json
 import os
 import shutil
@@ -10,6 +11,7 @@ from conformance import (NO_HEARTBEAT_S, Subject, change, expect, expect_failed_
 from harness.cases import check, same
 from harness.client import Response, try_request
 from harness.jwt import Key
+from harness.processes import free_port
 from harness.waiting import wait_for
 from world import World
 
@@ -101,6 +103,29 @@ def test_hanging_callback_is_critical_until_it_returns(world: World) -> None:
         with open(it.directory / "slow", "w"):
             (it.directory / "slow").unlink()
     expect(subjects, "a b a", "passing 1, error 2")
+
+
+def test_hanging_callback_does_not_fail_the_next_change(world: World) -> None:
+    """Three instances have only one slot, which the hanging canary must give up."""
+    subjects = libraries(world, APPLY_TIMEOUT="3")
+    for it in subjects:
+        for _ in range(3):
+            it.port = free_port()
+            it.start()
+        it.expect(it.state, "passing 1; passing 1; passing 1")
+        world.cli("app", "set", it.name, "--steps", "1,100%", "--bake", "1s", "--ready-timeout", "10s")
+        os.mkfifo(it.directory / "slow")
+        it.put("b")
+    with contextlib.ExitStack() as calls:
+        for it in subjects:
+            calls.enter_context(open(it.directory / "slow", "w"))  # waits until the canary is in its callback
+            (it.directory / "slow").unlink()
+            it.put("c")
+        for it in subjects:
+            it.expect(it.rollout, "succeeded", 90)
+            it.expect(lambda: sorted(it.state().split("; ")), ["critical 1, error 2", "passing 3", "passing 3"])
+    for it in subjects:
+        it.expect(it.state, "passing 3; passing 3; passing 3")
 
 
 def test_first_callback_has_a_timeout(world: World) -> None:

@@ -174,7 +174,7 @@ class Session(abc.ABC):
     def _urgent_state(self) -> dict[str, Any]:
         workers = self._workers
         return {"Status": workers.health()[0], "Applied": workers.applied.id if workers.applied else "",
-                **workers.rejection}
+                **workers.reported_rejection()}
 
     def _begin_request(self, is_last: bool = False) -> None:
         with self._changed:

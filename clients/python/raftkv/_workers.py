@@ -44,7 +44,7 @@ class Workers:
         self.is_reverting = self.awaits_port = False
         self.rejection: dict[str, str] = {}
         self._app, self._apply_timeout_s, self._vacancy_s = app, apply_timeout_s, vacancy_s
-        self._trial_ends_at = self._retry_at = self._vacancy_ends_at = 0.0
+        self._retry_at = self._vacancy_ends_at = 0.0
         self._retry_s = RETRY_MIN_S
         self._departed: Traffic | None = None
         self._last_health: tuple[Health, str] = ("critical", "")
@@ -70,7 +70,7 @@ class Workers:
             self.begin_trial(version)
 
     def begin_trial(self, version: Version) -> None:
-        self.trial, self._trial_ends_at = version, time.monotonic() + self._apply_timeout_s
+        self.trial = version
         for worker in self.all:
             worker.refused = ""
 
@@ -102,10 +102,9 @@ class Workers:
     def expire(self) -> None:
         """Handles the deadlines."""
         now = time.monotonic()
-        late = [self._name(worker) for worker in self.all if worker.applying]
-        if self.trial and self.applied and late and now >= self._trial_ends_at:
-            detail = f"{late[0]} did not apply it within {self._apply_timeout_s:g} s"
-            self._reject(self.trial.id, "error", detail)
+        for worker in self._late():
+            if self.trial and self.applied and worker.applying == self.trial.id:
+                self._reject(self.trial.id, "error", self._lateness(worker))
         if not self.trial and now >= self._retry_at:  # the cause of a rejection may have been temporary
             if self.applied and self.rejection.get("Rejected") == self.stable_id:
                 self.received, self.rejection = self.applied, {}  # it is offered again at the next turn
@@ -149,12 +148,27 @@ class Workers:
             return "critical", "the port is not open yet"
         return worst.health, worst.output
 
+    def reported_rejection(self) -> dict[str, str]:
+        """A call that still hangs is charged to its own version, and not to the later one that waits for it."""
+        wanted = [it.id for it in (self.trial, self.applied) if it]
+        for worker in self._late():
+            if self.applied and not self.rejection and worker.applying not in wanted:
+                return {"Rejected": worker.applying, "Reason": "error", "Detail": self._lateness(worker)}
+        return self.rejection
+
     def traffic(self) -> Traffic | None:
         total = self._departed
         for worker in self.all:
             if worker.traffic:
                 total = worker.traffic.plus(total or Traffic())
         return total
+
+    def _late(self) -> list[Worker]:
+        now = time.monotonic()
+        return [it for it in self.all if it.applying and now >= it.applying_since + self._apply_timeout_s]
+
+    def _lateness(self, worker: Worker) -> str:
+        return f"{self._name(worker)} did not apply it within {self._apply_timeout_s:g} s"
 
     def _name(self, worker: Worker) -> str:
         return worker.name if len(self.all) > 1 else "the program"
