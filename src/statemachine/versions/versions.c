@@ -7,8 +7,7 @@
 #include "statemachine/versions/timeline.h"
 
 enum { SWEEPS_PER_AGE = 16 };
-/* A record is larger than its key by about RECORD_OVERHEAD. The reserve is for authors and for the slack of an eviction. */
-enum { RECORD_OVERHEAD = 72, RESERVE_DIVISOR = 16 };
+enum { RECORD_OVERHEAD = 72 }; /* a record is larger than its key by about this much */
 
 /* -- settings -- */
 
@@ -70,6 +69,17 @@ static struct omap_place skip_excluded(const struct sm_root *root, struct omap_p
     return at;
 }
 
+/* The bytes that one entry can record without losing some at once. A full history evicts from the prefix that uses the most
+ * space, however new its records are, but overlooks a sixteenth (victim.h). As much again is reserved for authors. */
+static uint64_t room_for_entry(const struct sm_root *root)
+{
+    const uint64_t limit = versions_limit(&root->versions.state);
+    const uint64_t used = versions_size(root->versions.records, root->versions.notes);
+    const uint64_t share = limit / 16;
+
+    return used + 2 * share < limit ? limit - used - share : share;
+}
+
 bool sm_versions_would_lose_all(const struct sm_root *root)
 {
     const struct sm_versions_state *state = &root->versions.state;
@@ -78,7 +88,7 @@ bool sm_versions_would_lose_all(const struct sm_root *root)
     /* sm_versions_record_delete_prefix() records no key at all beyond these limits. */
     const bool is_unrecorded = total.count > SM_VERSIONS_DELETE_KEYS_MAX ||
                                total.size > SM_VERSIONS_DELETE_BYTES_MAX || total.size > limit;
-    const uint64_t room = is_unrecorded ? 0 : limit - limit / RESERVE_DIVISOR;
+    const uint64_t room = is_unrecorded ? 0 : room_for_entry(root);
     struct omap_place at = omap_first_after(root->kv, (struct omap_cut){.side = OMAP_BEFORE});
     uint64_t size = 0;
 

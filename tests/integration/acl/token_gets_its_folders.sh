@@ -94,7 +94,7 @@ may admin kv put staging/shop/secrets/db hunter2
 create plain --write staging/shop
 grep -q "secret prefix staging/shop/secrets/" err || fail "no warning: $(cat err)"
 may_not plain kv get staging/shop/secrets/db
-may plain kv sync files staging/shop/ --delete --yes
+may plain kv sync files staging/shop/ --delete --yes --no-protect-hotfixes
 may_not plain kv revert staging/shop --recurse --yes
 may_not plain kv delete staging/shop/ --recurse
 create full --write staging/shop --write staging/shop/secrets

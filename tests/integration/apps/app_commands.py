@@ -195,7 +195,8 @@ def test_wait_reports_a_broken_app_in_any_position():
         run(f"app set waited/{app} --layer waited/{app}.yaml")
     for app in "abc":
         Path(f"waited/{app}.yaml").unlink()
-        run("kv sync waited waited --delete --yes --wait", 3, f"waited/{app}: broken: missing-layer")
+        run("kv sync waited waited --delete --yes --wait --no-strict", 3,
+            f"waited/{app}: broken: missing-layer")
         write(f"waited/{app}.yaml", "a: 1")
         run("kv sync waited waited --yes --wait")
     run("app set waited/b --steps 1,100%")
@@ -235,7 +236,7 @@ def test_forget_names_the_version_that_it_keeps_also_without_history():
     put("leak/a.env", "PASSWORD=old")
     run("app set leak --layer leak/a.env")
     document("leak")
-    run("kv delete leak/a.env")
+    run("kv delete leak/a.env --no-strict")
     run("kv forget leak/a.env --yes", 3, "leak@1")
     put("leak/a.env", "PASSWORD=new")
     document("leak")

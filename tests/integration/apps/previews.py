@@ -101,8 +101,9 @@ def test_strict_sync_writes_nothing_if_apps_would_break() -> None:
     for flags in "--dry-run", "--yes", "--yes --batches":
         sync("strict", f"--expand --delete --strict {flags}", 1, "would break 2 apps")
     sync("strict", "--delete --check")
-    same([it["Outcome"] for it in preview("strict", "--expand --delete").values()], ["broken"] * 2)
-    sync("strict", "--expand --delete --yes", says="App strict/b")
+    same([it["Outcome"] for it in preview("strict", "--expand --delete --no-strict").values()],
+         ["broken"] * 2)
+    sync("strict", "--expand --delete --yes --no-strict", says="App strict/b")
     write("strict/b.yaml", "[")
     same([it["Outcome"] for it in preview("strict", "--strict").values()], ["repaired", "still-broken"])
 
@@ -167,7 +168,7 @@ def test_unreadable_value_changes_no_preview() -> None:
     assert "pool: 2 -> 3" in first[0] and "Schema: not checked" in first[0], first
     assert "hidden" not in "".join(first) and json.loads(first[1])["Preview"]["Filtered"], first
     for command in ("kv put vault/part.yaml 'pool: 7'", "kv put vault/part.yaml 'maxSize: #fff'",
-                    "app rollback part --yes", "kv delete vault/part.yaml"):
+                    "app rollback part --yes", "kv delete vault/part.yaml --no-strict"):
         run(command)
         document("part")
         same(previews(), first, command)
@@ -208,7 +209,7 @@ def test_revert_is_previewed() -> None:
         put(f"back/{key}", value)
         indexes.append(send("GET", f"kv/back/{key}")[0]["ModifyIndex"])
     define("back", "back/a.yaml", Schema=POOL)
-    for index, status, outcome in zip(indexes, (0, 1, 0), ("broken", "rejected", "changed")):
+    for index, status, outcome in zip(indexes, (1, 1, 0), ("broken", "rejected", "changed")):
         entry = entries(run(f"kv revert back --recurse --to {index} --dry-run --json", status))["back"]
         same(entry["Outcome"], outcome)
     same(changes(entry), {"pool": ("2", "1")})
@@ -241,8 +242,8 @@ def test_key_is_absent_at_an_index_before_its_creation() -> None:
     same(preview_at(start, "folder/never"), ("unchanged", "", {}))
     same(preview_at(created, "a.yaml"), ("unchanged", "", {}))
     same(preview_at(created - 1, "a.yaml"), ("broken", "missing-layer", {}))
-    # The cluster agrees: it accepts the deletion, and the app breaks.
-    run(f"kv revert young/a.yaml --to {created - 1} --yes")
+    # The cluster agrees: it accepts the confirmed deletion, and the app breaks.
+    run(f"kv revert young/a.yaml --to {created - 1} --yes --no-strict")
     same(send("GET", "apps/status/young")["Fault"], "missing-layer")
 
 

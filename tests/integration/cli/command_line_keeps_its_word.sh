@@ -23,9 +23,9 @@ run() {
     status=$?
     OUT=$(tr '\0' '?' <"$WORK/out") ERR=$(cat "$WORK/err")
     [ $status = "$expected" ] || fail "raftkv $*: exit $status, expected $expected: $OUT $ERR"
-    # Success leaves standard error empty. Failure prints one line there and nothing on standard output.
+    # Success leaves standard error empty, except for the count of a delete. Failure prints one line there and nothing on standard output.
     if [ "$expected" = 0 ]; then
-        [ -z "$ERR" ] || fail "raftkv $*: words on standard error: $ERR"
+        [[ -z $ERR || $ERR =~ ^Deleted\ [0-9]+\ keys?\.$ ]] || fail "raftkv $*: words on standard error: $ERR"
     else
         [ -z "$OUT" ] || fail "raftkv $*: exit $status, and printed $OUT"
         [[ $ERR == "raftkv: "* && $(wc -l <"$WORK/err") = 1 ]] || fail "raftkv $*: not one line of ours: $ERR"

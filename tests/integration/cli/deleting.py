@@ -144,9 +144,12 @@ def test_unconfirmed_delete_of_all_keys_can_be_undone_or_is_refused():
     chance, outcomes = random.Random(2), set()
     with node_with({}) as node:
         run("history", "configure", "--max-size", "1MiB")
-        for turn in range(16):
-            # Around the limit, where the records of many small keys outgrow the keys themselves.
-            count, total = chance.choice([4, 1000, 3000]), chance.randrange(500_000, 1_100_000)
+        for turn in range(60):
+            # The history is empty in some turns, and full in others.
+            if chance.random() < 0.25:
+                api("DELETE", "history/kv/?recurse")
+            total = chance.randrange(10_000, chance.choice([80_000, 400_000, 1_100_000]))
+            count = chance.choice([4, 40, total // 400])
             keys = {f"{turn}/{number}": "x" * max(1, total // count - 90) for number in range(count)}
             for start in range(0, count, step := max(1, count // 4)):
                 store(dict(list(keys.items())[start:start + step]))
@@ -164,7 +167,7 @@ def test_unconfirmed_delete_of_all_keys_can_be_undone_or_is_refused():
 
 def test_keys_without_a_history_do_not_prevent_a_delete_of_all():
     with node_with({}) as node:
-        run("history", "configure", "--max-size", "1MiB", "--exclude", "cache/")
+        run("history", "configure", "--max-size", "1MiB", "--exclude", "cache/", "--yes")
         session = json.loads(api("PUT", "session/create", '{"NodeChecks": []}'))["ID"]
         for target in ("cache/{}", "lease/{}?ttl=1h", "lock/{}?acquire=" + session):
             for number in range(3):

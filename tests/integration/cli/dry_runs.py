@@ -66,7 +66,7 @@ def put_shows_value_flags_and_ttl() -> None:
     assert "flags of the following key from 7 to 0" in predicted("put", "put/a", "2")
     assert "sets the TTL of the following key to 1h" in predicted("put", "put/a", "2", "--ttl", "1h")
     assert "removes the TTL" in predicted("put", "put/a", "2")
-    predicted("put", "put/empty")
+    predicted("put", "put/empty", "")
 
 
 def limits_fail_the_dry_run() -> None:
@@ -149,8 +149,9 @@ def apps_are_previewed() -> None:
     predicted("patch", "shop/base.yaml", "db.pool=99", status=1, says="would break")
     assert "  ~ db.pool: 4 -> 5\n" in predicted("patch", "shop/base.yaml", "db.pool=5", "-m", "one more")
     assert "one more" in run("kv", "log", "shop/base.yaml").stdout
-    assert "Would break" in run("kv", "delete", "shop/", "--recurse", "--dry-run").stdout
-    assert "Would break" in predicted("delete", "shop/prod.yaml", says="break")
+    assert "Would break" in run("kv", "delete", "shop/", "--recurse", "--dry-run", "--no-strict").stdout
+    predicted("delete", "shop/prod.yaml", status=1, says="--no-strict")
+    assert "Would break" in predicted("delete", "shop/prod.yaml", "--no-strict", says="break")
 
 
 def secrets_stay_hidden() -> None:

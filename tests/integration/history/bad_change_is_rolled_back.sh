@@ -69,7 +69,7 @@ note "a revert of a folder needs --recurse, and a name that exists"
 refuses "add --recurse" kv revert app --to "$good" --yes
 run kv put app/ ''
 refuses "is a folder; add --recurse" kv revert app/ --to "$good" --yes
-run kv delete app/
+run kv delete app/ --cas "$(raftkv kv get app/ --json | python3 -c 'import json, sys; print(json.load(sys.stdin)[0]["ModifyIndex"])')"
 refuses "omit --recurse" kv revert app/a --recurse --to "$good" --yes
 run kv revert app/a --to "$good" --yes
 run kv revert app --recurse --to "$good" --yes
@@ -126,7 +126,8 @@ refuses "omit --recurse" kv forget app/a --recurse --yes
 run kv forget unknown --yes
 run kv put leaked secret
 run kv rename leaked moved
-run kv forget moved --yes
+raftkv kv forget moved --yes 2>"$WORK/err"
+[ $? = 3 ] || fail "forget did not exit with 3"
 grep -q 'earlier name "leaked"' "$WORK/err" || fail "forget did not name the key's earlier name"
 refuses --yes kv forget app --recurse
 refuses "the key is empty" kv forget '' --recurse --yes

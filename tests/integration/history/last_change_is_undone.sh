@@ -63,8 +63,8 @@ exits 1 kv revert moved/new --yes
 has err "raftkv kv rename"
 run kv revert moved/ --yes
 holds moved/ $'moved/old\tvalue'
-run kv put moved/old=6
-has err "put a space before a value"
+exits 2 kv put moved/old=6
+has err "the value is missing"
 
 note "a sync is one change"
 run kv put app/b 1
@@ -99,30 +99,9 @@ lacks hunter
 run kv revert vault/db --dry-run --show-secrets
 has out -hunter1
 
-note "a put without a value warns, and its command restores the value"
-for key in vault/db "-it's a \$(key)"; do
-    run kv put -- "$key" hunter3
-    run kv put -- "$key"
-    has err "warning: no value was given"
-    lacks hunter
-    [[ ! -s out && -z $(raftkv kv get -- "$key") ]] || fail "the value of $key is not empty"
-    sh -c "$(sed -n 's/.*to undo that, run: //p' err) --yes" >/dev/null || fail "the command failed: $(cat err)"
-    [ "$(raftkv kv get -- "$key")" = hunter3 ] || fail "$key was not restored"
-done
-for _ in created empty; do
-    run kv put marker
-    lacks warning
-done
-run kv put app/a ''
-lacks warning
-exits 1 kv put app/b --cas 1
-lacks warning
-run kv put expiring x --ttl 1h
-run kv put expiring
-has err warning
-lacks "kv revert"
-
 note "what the history lacks is not undone"
+run kv put expiring x --ttl 1h
+run kv put expiring ''
 exits 1 kv revert expiring --yes
 run kv forget app/b --yes
 exits 1 kv revert app/b --yes
@@ -132,23 +111,15 @@ run history configure --max-size 64KiB --yes
 for letter in x y; do run kv put large "$(head -c 100000 /dev/zero | tr '\0' "$letter")"; done
 exits 1 kv revert large --yes
 [ "$(raftkv kv get large | tr -s y)" = y ] || fail "a change was undone although its old value was evicted"
-run kv put large
-has err warning
-lacks "kv revert"
 run history disable --yes
 exits 1 kv revert app/b --yes
 has err disabled
-run kv put app/b
-has err warning
-lacks "kv revert"
 
 note "other words lead to the command, and the advice for all keys agrees"
 for word in undo rollback; do
     exits 2 kv "$word" app/a
     has err "did you mean \`raftkv kv revert\`?"
 done
-exits 1 kv delete / --recurse
-advice=$(grep -o 'to select all keys, pass.*' err) || fail "no advice: $(cat err)"
 exits 2 kv forget '' --recurse
-has err "$advice"
+has err "to select all keys, pass /"
 finish

@@ -83,7 +83,7 @@ done
 "$RAFTKV" kv put 'fill/odd "<é>"' 'a b' --flags 18446744073709551615 --addr "$(url "$FOLLOWER")" ||
     fail "kv put"
 "$RAFTKV" kv export --addr "$(url "$FOLLOWER")" >"$WORK/file" || fail "kv export"
-"$RAFTKV" kv delete --recurse '' --addr "$(url "$LEADER")" || fail "kv delete"
+"$RAFTKV" kv delete --all --addr "$(url "$LEADER")" || fail "kv delete"
 "$RAFTKV" kv import "$WORK/file" --addr "$(url "$FOLLOWER")" || fail "kv import"
 "$RAFTKV" kv export --addr "$(url "$LEADER")" | cmp - "$WORK/file" || fail "what came back differs"
 keys_are "$LEADER" fill/ 111 || fail "not all keys came back"
