@@ -66,6 +66,12 @@ bool context_is_below_serving_level(const struct node_context *context)
     return sm_feature_level(context->sm) < RK_FEATURE_LEVEL_MIN;
 }
 
+uint32_t context_serving_level(const struct node_context *context)
+{
+    return context_is_below_serving_level(context) ? RK_FEATURE_LEVEL_MIN
+                                                   : sm_feature_level(context->sm);
+}
+
 bool context_is_in_flight(const struct node_context *context, struct raft_entry_id proposed)
 {
     return proposed.index > context->last_applied && proposed.term == context->view.hard_state.term;

@@ -3,6 +3,7 @@
 #ifndef RK_NODE_COMMON_CONTEXT_H
 #define RK_NODE_COMMON_CONTEXT_H
 
+#include "api/node_port.h"
 #include "base/meter.h"
 #include "options/options.h"
 #include "raft/raft.h"
@@ -79,7 +80,8 @@ struct node_context {
     uint64_t current_as_of_ms;
 
     /* Written by level_request.h. */
-    char level_obstacle[192]; /* why the leader last refused to raise the feature level, or "" */
+    /* Why the leader last refused to raise the feature level, or "". */
+    char level_obstacle[NODE_OBSTACLE_SIZE];
 
     /* Written by quota.h. */
     uint64_t state_size;  /* the size that counts against max-state-size */
@@ -120,6 +122,9 @@ bool context_has_applied_earlier_terms(const struct node_context *context);
 
 /* Whether the applied feature level is below RK_FEATURE_LEVEL_MIN. The node is then not ready, and holds its clients' writes except renewals. */
 bool context_is_below_serving_level(const struct node_context *context);
+
+/* The applied feature level, or RK_FEATURE_LEVEL_MIN if that is higher, because the first write waits for it. */
+uint32_t context_serving_level(const struct node_context *context);
 
 /* Whether `proposed` is of the current term and not applied yet. */
 bool context_is_in_flight(const struct node_context *context, struct raft_entry_id proposed);

@@ -8,11 +8,6 @@
 #include "base/net/peer_refusal.h"
 #include "statemachine/sm.h"
 
-static uint32_t needed_level(const struct node_context *context)
-{
-    return (uint32_t)rk_max_u64(sm_feature_level(context->sm), RK_FEATURE_LEVEL_MIN);
-}
-
 void peer_level_note(struct node_context *context, struct peer *peer,
                      const struct wire_envelope *envelope)
 {
@@ -35,7 +30,7 @@ void peer_level_note(struct node_context *context, struct peer *peer,
 const char *peer_level_refusal(const struct node_context *context,
                                const struct wire_envelope *envelope)
 {
-    return envelope->feature_level < needed_level(context)
+    return envelope->feature_level < context_serving_level(context)
                ? "the sender is too old for the cluster's feature level: upgrade it, or remove its "
                  "feature-level-max"
                : NULL;
@@ -43,7 +38,7 @@ const char *peer_level_refusal(const struct node_context *context,
 
 bool peer_level_is_too_low(const struct node_context *context, const struct peer *peer)
 {
-    return peer->feature_level != 0 && peer->feature_level < needed_level(context);
+    return peer->feature_level != 0 && peer->feature_level < context_serving_level(context);
 }
 
 void peer_level_explain(const struct node_context *context, const struct peer *peer, char *text,
@@ -53,5 +48,5 @@ void peer_level_explain(const struct node_context *context, const struct peer *p
                    PEER_PHRASE_TOO_OLD
                    ": feature level %u is needed, and it supports %u. Upgrade it, or "
                    "remove its feature-level-max",
-                   needed_level(context), peer->feature_level);
+                   context_serving_level(context), peer->feature_level);
 }

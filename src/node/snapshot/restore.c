@@ -161,9 +161,7 @@ void restore_checked(struct node_restore *restore, const struct snap_job *job)
         finish(restore, job->status);
         return;
     }
-    /* Below RK_FEATURE_LEVEL_MIN, the first write waits for that level. */
-    if (source->summary.feature_level >
-        rk_max_u64(sm_feature_level(restore->env->context->sm), RK_FEATURE_LEVEL_MIN)) {
+    if (source->summary.feature_level > context_serving_level(restore->env->context)) {
         source->why = "the backup has a higher feature level than the cluster, whose level rises "
                       "when all members "
                       "are upgraded and reachable, and none has feature-level-max. Remove a member "

@@ -342,7 +342,7 @@ START_TEST(batch_from_another_cluster_is_refused)
     forward.envelope = fixture_envelope(fixture_peer("n2"));
     forward.envelope.cluster_low++;
     forward.count = 1;
-    forward.payloads[0] = payload_of(&frame);
+    forward.payloads[0] = command_frame_payload(&frame);
     rk_buf_init(&batch->body, RK_PEER_BODY_SIZE_MAX);
     wire_encode_forward(&forward, &batch->body);
     fixture_request(&batch->exchange, "/raft/forward", &batch->body);

@@ -220,12 +220,6 @@ static inline void fill_state(void)
 
 /* -- forwarded writes -- */
 
-static inline struct rk_bytes payload_of(const struct rk_buf *frame)
-{
-    return (struct rk_bytes){frame->data + RK_FRAME_HEADER_SIZE,
-                             (uint32_t)frame->size - RK_FRAME_HEADER_SIZE};
-}
-
 /* Takes over the frames. */
 static inline struct batch *receive_batch(struct rk_buf *frames, uint32_t count)
 {
