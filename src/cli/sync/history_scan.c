@@ -24,7 +24,9 @@ static json_t *page_fetch(struct call *call, struct rk_bytes key, bool is_folder
     url_query(&call->url, is_folder ? "history&recurse" : "history&limit=20");
     call_continue(call);
     (void)call_send(call);
-    if (response->status == HTTP_STATUS_NOT_FOUND && response->index != 0) {
+    /* A token that may not read a key cannot overwrite it either, but it can make a dry run. */
+    if ((response->status == HTTP_STATUS_NOT_FOUND && response->index != 0) ||
+        (response->is_denied && !is_folder)) {
         return json_array();
     }
     json_t *page = reply_parse(response);
