@@ -2,7 +2,7 @@
 // They never undo a later change, because each key is guarded by the last write of its value.
 import { hasStatus, isDenied, readJson, send } from './api.js';
 import { appPath, canRevert, readOptional } from './app_data.js';
-import { explain, openDialog, toast } from './dialog.js';
+import { confirmBreak, explain, openDialog, toast } from './dialog.js';
 import { div, h, notice, span } from './dom.js';
 import { count, number, visible } from './format.js';
 import { authorOf, messageField, timeOf } from './history.js';
@@ -62,7 +62,7 @@ async function planSteps(steps) {
 }
 
 /**
- * A transaction could restore the values too, but `kv sync --keep-rollbacks` recognizes only reverts.
+ * A transaction could restore the values too, but `kv sync` keeps only the rollbacks that a revert has made.
  * @param {KeyRevert[]} changes @param {string} message @returns {Promise<number>} the number of reverted keys
  */
 async function apply(changes, message) {
@@ -70,7 +70,7 @@ async function apply(changes, message) {
   const keys = changes.map(({ Key }) => Key);
   const [path, body] = keys.length === 1 ? [`${revertPath(keys[0], changes[0].to)}&cas=${guard}`]
     : [`${pathOf(commonFolder(keys), 'history/revert')}?recurse&cas=${guard}`, changes.map(({ Restore }) => Restore).join('\n')];
-  return send('PUT', path, body, message).then(async (response) => (await response.json()).Changed, async (error) => {
+  return confirmBreak((query) => send('PUT', query ? `${path}&${query}` : path, body, message)).then(async (response) => (await response.json()).Changed, async (error) => {
     // A batch needs write permission on the common folder, which the commands do not.
     if (isDenied(error) && keys.length > 1 && changes[0].isStep) {
       const counts = await Promise.all(changes.map((change) => apply([change], message).catch(() => 0)));

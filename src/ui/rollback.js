@@ -1,6 +1,6 @@
 // Rolls a key or prefix back, after showing what would change.
 import { hasStatus, messageOf, readJson, send } from './api.js';
-import { explain, openDialog, toast } from './dialog.js';
+import { confirmBreak, explain, openDialog, toast } from './dialog.js';
 import { commonEnds } from './diff.js';
 import { diffView, entrySide } from './diff_view.js';
 import { div, h, notice, span, state } from './dom.js';
@@ -79,7 +79,8 @@ async function confirmAndApply(key, index, selected) {
   const preview = await tryPreview({ key, isPrefix: Boolean(selected) }, changes);
   const message = messageField();
   let applied = 0;
-  const submit = () => send('PUT', `${path}&cas=${plan.Index}`, undefined, message.value).then(async (response) => {
+  const write = (/** @type {string} */ query) => send('PUT', `${path}&cas=${plan.Index}${query && `&${query}`}`, undefined, message.value);
+  const submit = () => confirmBreak(write).then(async (response) => {
     applied = (await response.json()).Changed;
   }, (error) => {
     throw hasStatus(error, 409) ? new Error(`${messageOf(error)}. Nothing was rolled back. Close this dialog and try again.`) : error;

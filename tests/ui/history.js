@@ -31,6 +31,20 @@ exports['the history shows who changed what, and rolls a key back'] = async ({ p
   await page.sees('.versions tbody tr:first-child', 'outage');
 };
 
+exports['a rollback that would break an app needs a second confirmation'] = async ({ page, node }) => {
+  await node.setAll(['layered/one', 'layered/two']);
+  await node.put('apps/definition/layered', { Layers: [{ Name: 'layered/' }] });
+  await node.get('app/layered');
+  await page.open(node, 'changes?prefix=layered');
+  await page.click('.log button', 'Roll back');
+  await page.click('dialog button', 'Roll back');
+  await page.sees('dialog', 'layered would keep its last good version');
+  assert.strictEqual((await node.get('kv/layered/?keys')).length, 2);
+  await page.click('dialog button', 'Proceed anyway');
+  await page.sees('#toast', 'Rolled back 2 keys');
+  await node.fetch('/v1/apps/definition/layered', { method: 'DELETE' });
+};
+
 exports['a change of the flags is shown in the history and before a rollback'] = async ({ page, node }) => {
   const LARGEST = '18446744073709551615';
   await node.put('kv/flagged', 'same');
