@@ -137,7 +137,9 @@ def check_outputs(admin, index):
         assert "visible" in admin.run(line), line
     same([line for line in admin.run("app diff shop").splitlines()[2:] if line[0] in "+-"],
          ["-db.password: (secret)", "+db.password: (secret, changed)"])
-    assert "base64" in admin.run("kv import -", 2, admin.run("kv log s/put --json"))
+    masked = [{"key": entry["Key"], "value": entry["Value"]}
+              for entry in json.loads(admin.run("kv log s/put --json"))]
+    assert "base64" in admin.run("kv import -", 2, json.dumps(masked))
     for line in ("kv get s/put", "kv export s/put", "app get shop", "env s/sync -- env"):
         assert has_marker(admin.run(line)), line
 
@@ -223,7 +225,7 @@ def test_sync_deletes_secrets_only_under_a_secret_prefix():
         write_files("tree", {"a": "1"})
         for user, prefix, key in ((admin, "/", "a"), (admin, "c", "c/a"), (broad, "c", "c/a")):
             admin.put("kv/c/extra", "1")
-            user.run(f"kv sync tree {prefix} --delete --yes --show-secrets")
+            user.run(f"kv sync tree {prefix} --delete --yes --show-secrets --all --no-protect-hotfixes")
             same(admin.get(f"kv/{prefix}?keys"), [key, "c/s/password"])
             user.run(f"kv sync tree {prefix} --delete --check")
         assert "may read every key" in denied.run("kv sync tree c --delete --yes", 1)
@@ -345,9 +347,9 @@ def test_on_call_works_from_the_readable_layers():
         on_call.run("app rollback shop --to 1 --secrets restore --yes")
         assert "db.password" in admin.run("app status shop")
         assert "Held back:  a/~b.c.d, mode, token\n" in on_call.run("app status shop")
-        admin.send("DELETE", "kv/vault/?recurse")
+        admin.send("DELETE", "kv/vault/?recurse&strict=false")
         assert "Broken:     missing-layer\n" in on_call.run("app status shop --show-secrets")
-        admin.send("DELETE", "kv/shop.yaml")
+        admin.send("DELETE", "kv/shop.yaml?strict=false")
         assert "missing-layer: shop.yaml" in on_call.run("app status shop --show-secrets")
 
 

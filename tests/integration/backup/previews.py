@@ -162,7 +162,7 @@ def test_unknown_changes_are_not_reported_as_none() -> None:
         same(changes(preview(operator, "sealed.rkb --encryption-key-file k.keys")), {"keys": (1, 0, 0)})
 
 
-def test_export_warns_about_siblings_and_about_nothing() -> None:
+def test_export_refuses_siblings_and_warns_about_nothing() -> None:
     with Cluster("raftkvd", 1) as cluster:
         node, = cluster.nodes
         operator = Operator(node)
@@ -170,11 +170,11 @@ def test_export_warns_about_siblings_and_about_nothing() -> None:
             same(node.request("PUT", f"/v1/kv/{key}", "x").status, 200)
         operator.run("snapshot save shop.rkb")
         for source in "", "--from-snapshot shop.rkb":
-            for words, warning in (("shop", "includes shop-legacy/, shopping;"),
-                                   ("/shop-l", "includes shop-legacy/;"),
+            for words, warning in (("shop", "shop-legacy/a: the name also matches"),
+                                   ("/shop-l", "shop-legacy/a: the name also matches"), ("shop --prefix", ""),
                                    ("shop/", ""), ("store", ""), ("shopping", ""), ("", ""),
                                    ("shoe/", "is empty"), ("shoe --dir shoe", "is empty")):
-                text = operator.run(f"kv export {words} {source}").stderr
+                text = operator.run(f"kv export {words} {source}", status=int("legacy" in warning)).stderr
                 assert warning in text and bool(text) == bool(warning), (words, source, text)
 
 

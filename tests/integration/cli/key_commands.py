@@ -16,11 +16,11 @@ def run(*words: str, status: int = 0, says: str = "", stdin: bytes = b"") -> str
     return done.stdout.decode()
 
 
-def api(method: str, path: str, body: str = "") -> bytes:
+def api(method: str, path: str, body: str = "", statuses: tuple[int, ...] = (200, 404)) -> bytes:
     connection = http.client.HTTPConnection(os.environ["RAFTKV_ADDR"], timeout=DEADLINE_S)
     connection.request(method, "/v1/" + path, body.encode(), {"X-Consul-Token": os.environ["RAFTKV_TOKEN"]})
     response = connection.getresponse()
-    assert response.status in (200, 404), (path, response.status, response.read())
+    assert response.status in statuses, (path, response.status, response.read())
     return response.read()
 
 

@@ -178,6 +178,23 @@ def test_change_that_breaks_an_app_needs_no_strict() -> None:
     run("app", "delete", "shop", "--yes")
 
 
+def test_revert_route_needs_the_same_confirmation() -> None:
+    store({"app/base.yaml": "pool: 5\n"})
+    index = entries()["app/base.yaml"]["ModifyIndex"]
+    store({"app/prod.yaml": "host: db1\n"})
+    run("app", "set", "shop", "--layer", "app/base.yaml", "--layer", "app/prod.yaml")
+    for is_batch in (False, True):
+        store({"app/prod.yaml": "host: db1\n"})
+        wait_for_app({"host": "db1", "pool": 5})
+        plan = json.loads(api("GET", f"history/revert/app/?recurse&restores&to={index}"))
+        path = f"history/revert/app/?recurse&cas={plan['Index']}" + f"&to={index}" * (not is_batch)
+        body = plan["Changes"][0]["Restore"] * is_batch
+        assert b"would break" in api("PUT", path, body, statuses=(422,)) and "app/prod.yaml" in live()
+        api("PUT", path + "&strict=false", body)
+        assert "app/prod.yaml" not in live()
+    run("app", "delete", "shop", "--yes")
+
+
 def test_batches_may_pass_through_a_state_that_breaks_an_app() -> None:
     write({"layer/a": "1", "layer/z": "1", "kept": "1"} | {f"layer/m{number}": "1" for number in range(100)})
     sync("--batches")

@@ -62,6 +62,11 @@ def running(name, command, **environment):
         process.communicate(timeout=TIMEOUT_S)
 
 
+def delete_status(name):
+    """Only today's CLI refuses to delete a folder without --recurse."""
+    return int(name.startswith("folder") and not SOURCE)
+
+
 def test_keys_are_read(node):
     tree_store("read")
     for name, value in TREE.items():
@@ -77,7 +82,7 @@ def test_keys_are_written(node):
     tree_store("write")
     raftkv("kv", "put", "write/both", "new", "--cas", "0", status=1)
     for name in NOT_KEYS:
-        raftkv("kv", "delete", f"write/{name}")
+        raftkv("kv", "delete", f"write/{name}", status=delete_status(name))
         raftkv("kv", "put", f"write/{name}", "new", "--cas", "0")
     same(tree_of(node, "write"), TREE | dict.fromkeys(NOT_KEYS, "new"))
     raftkv("kv", "delete", "write/folder", "--recurse", "--yes")
@@ -91,8 +96,24 @@ def test_writes_are_previewed(node):
     tree_store("preview")
     for name in ("key", "both", *NOT_KEYS):
         check(name in raftkv("kv", "put", f"preview/{name}", "new", "--dry-run"), f"no preview of {name}")
-        raftkv("kv", "delete", f"preview/{name}", "--dry-run")
+        raftkv("kv", "delete", f"preview/{name}", "--dry-run", status=delete_status(name))
     same(tree_of(node, "preview"), TREE)
+
+
+def test_folders_are_synced_exported_and_imported(node):
+    directory = Path("synced")
+    directory.mkdir(exist_ok=True)
+    (directory / "a").write_text("1")
+    raftkv("kv", "sync", "synced", "sync", "--yes", "--batches")
+    raftkv("kv", "put", "sync/a", "hotfix")
+    raftkv("kv", "sync", "synced", "sync", "--yes", "--protect-hotfixes", status=1)
+    raftkv("kv", "revert", "sync/", "--yes")
+    raftkv("kv", "put", "sync/b", "2", "--ttl", "1h")
+    exported = raftkv("kv", "export", "sync/")
+    raftkv("kv", "delete", "sync/", "--recurse")
+    raftkv("kv", "import", input=exported)
+    same(tree_of(node, "sync"), {"a": "1", "b": "2"})
+    same("TTL" in node.json("/v1/kv/sync/b", token=TOKEN)[0], not SOURCE)
 
 
 def test_locks_exclude_each_other(node):
