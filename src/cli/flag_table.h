@@ -350,12 +350,12 @@
     SWITCH(NO_PROTECT_HOTFIXES, "no-protect-hotfixes",                                             \
            "Also overwrite or delete the keys that were written outside a sync.",                  \
            .conflicts = ARGS_LIST(ARGS_PROTECT_HOTFIXES))                                          \
-    SWITCH(                                                                                        \
-        NO_REQUIRE_KEYS, "no-require-keys",                                                        \
-        "Run the command even if the prefixes have no keys, or keys that the token may not read.", \
-        .conflicts = ARGS_LIST(ARGS_REQUIRE_KEYS),                                                 \
-        USES(IN("kv watch",                                                                        \
-                "Run the command even if the prefix has keys that the token may not read.")))      \
+    SWITCH(NO_REQUIRE_KEYS, "no-require-keys",                                                     \
+           "Run the command even if the prefixes have no keys, or if the token may read only "     \
+           "part of one.",                                                                         \
+           .conflicts = ARGS_LIST(ARGS_REQUIRE_KEYS),                                              \
+           USES(IN("kv watch",                                                                     \
+                   "Run the command even if the token may read only part of the prefix.")))        \
     SWITCH(NO_RESTART, "no-restart",                                                               \
            "If the command exits by itself, exit with its status instead of restarting it.")       \
     SWITCH(NO_ROLES, "no-roles", "Detach all roles.")                                              \
@@ -439,8 +439,8 @@
     SWITCH(RENEW, "renew", "Only renew the certificate, without a working cluster.",               \
            .conflicts = ARGS_LIST(ARGS_APP))                                                       \
     SWITCH(REQUIRE_KEYS, "require-keys",                                                           \
-           "Do not start or restart the command if the prefixes have no keys, or a key that the "  \
-           "token may not read. This is the default.")                                             \
+           "Do not start or restart the command if the prefixes have no keys, or if the token "    \
+           "may read only part of one. This is the default.")                                      \
     VALUE(RESTORE, "restore", "FILE", FILE_NAME, restore,                                          \
           "Start the new cluster with the data of this backup.")                                   \
     SWITCH(RESTART_CANARY, "restart-canary",                                                       \
