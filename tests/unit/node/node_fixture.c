@@ -1,5 +1,6 @@
 #include "unit/node/node_fixture.h"
 #include "base/feature_levels.h"
+#include "node/common/command_frame.h"
 #include "statemachine/levels.h"
 #include "statemachine/sm_internal.h"
 
@@ -621,8 +622,7 @@ void fixture_forward(struct http_exchange *exchange, const struct rk_buf *frames
     forward.envelope = fixture_envelope(fixture_peer("n2"));
     forward.count = count;
     for (uint32_t i = 0; i < count; i++) {
-        forward.payloads[i] = (struct rk_bytes){frames[i].data + RK_FRAME_HEADER_SIZE,
-                                                (uint32_t)frames[i].size - RK_FRAME_HEADER_SIZE};
+        forward.payloads[i] = command_frame_payload(&frames[i]);
     }
     rk_buf_init(body, RK_PEER_BODY_SIZE_MAX);
     wire_encode_forward(&forward, body);
