@@ -269,6 +269,10 @@ static void status_take(struct proxy_member *member, const json_t *status)
     if (is_ready && member == members->current && list_take(members, status) &&
         members->file != NULL) {
         file_write(members, status);
+    } else if (!is_ready && members->cluster[0] == '\0') {
+        /* The only given node may stay unready while the others serve. Its cluster ID is not trusted yet. */
+        (void)list_take(members, status);
+        members->cluster[0] = '\0';
     }
 }
 

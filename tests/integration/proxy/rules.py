@@ -33,7 +33,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
             answer = None
         elif self.path == "/v1/status/node":
             node.probes += 1
-            text = json.dumps({"ready": True, "leader": "n1", "cluster_id": node.cluster,
+            text = json.dumps({"ready": node.is_ready, "leader": "n1", "cluster_id": node.cluster,
                                "client_addresses": [each.address for each in world.listed]})
             answer = 200, text, node.headers
         else:
@@ -62,7 +62,7 @@ class MockNode(http.server.ThreadingHTTPServer):
     def __init__(self, world):
         super().__init__(("127.0.0.1", 0), Handler)
         self.world, self.cluster, self.is_down, self.probes = world, "ours", False, 0
-        self.headers = {}  # of its status
+        self.is_ready, self.headers = True, {}  # of its status
         self.address = f"127.0.0.1:{self.server_port}"
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
@@ -121,6 +121,8 @@ def test_the_proxy_says_that_it_has_not_decided_on_its_name():
         wait_for("the header", lambda: pending() == "m")
         world.respond = lambda seen: (200, "{}", {})
         wait_for("the decision", lambda: pending() is None)
+        own = [seen for seen in world.seen if seen.method == "PUT"]
+        check(own and not any("X-Raftkv-Relayed" in seen.headers for seen in own), "its own requests look relayed")
 
 
 def test_a_write_is_repeated_only_if_it_cannot_be_applied_twice():
@@ -168,8 +170,8 @@ def test_requests_arrive_unchanged_and_from_this_machine():
             "X-Forwarded-For": "10.9.9.9", "Forwarded": "for=10.9.9.9", "Accept": "a/b", "If-Match": ""})
         seen, = world.seen
         same((seen.target, seen.body), ("/v1/kv/a/../b//%2F%23c?x=%20+&y", b"\0\xff"))
-        names = "X-Forwarded-For", "Forwarded", "Content-Type", "Accept", "If-Match"
-        same([seen.headers[name] for name in names], [None, None, None, "a/b", ""])
+        names = "X-Forwarded-For", "Forwarded", "Content-Type", "Accept", "If-Match", "X-Raftkv-Relayed"
+        same([seen.headers[name] for name in names], [None, None, None, "a/b", "", "1"])
         world.script(error(409, "a-future-code"))
         same(proxy.request("GET", "/v1/kv/a").headers.get_all("X-Raftkv-Error"), ["a-future-code"])
 
@@ -373,6 +375,13 @@ def test_members_are_learned_and_kept_and_strangers_get_nothing():
         proxy.resume()
         first.cluster = "rebuilt from a backup"
         wait_for("the new cluster", lambda: restarted.request("GET", "/v1/kv/a").status == 200)
+
+
+def test_members_are_learned_from_a_node_that_is_not_ready():
+    with World() as world:
+        world.nodes[0].is_ready = False
+        same(world.proxy().request("GET", "/v1/kv/a").status, 200)
+        same([seen.node for seen in world.seen], [world.nodes[1]])
 
 
 def test_mistakes_are_named():
