@@ -95,7 +95,8 @@ static void all_print(FILE *file)
                   "`raftkv kv sync`, `kv import` or `kv export` left keys out, `raftkv kv revert` "
                   "skipped keys that "
                   "were written after its plan, `raftkv schema check` found "
-                  "violations, `raftkv kv forget` kept a version of an app, `--wait` saw a rollout "
+                  "violations, `raftkv kv forget` kept a version of an app or of an earlier name, "
+                  "`--wait` saw a rollout "
                   "fail or a broken app, or `raftkv migrate consul` "
                   "reported conflicts or failures.");
     rk_wrap_entry(file, "75", "`raftkv lock` gave up because another client held the lock.");
