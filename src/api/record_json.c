@@ -8,6 +8,7 @@
 #include "base/equal.h"
 #include "base/text/json_usage.h"
 #include "base/text/parse.h"
+#include "base/time_units.h"
 #include "base/utf8.h"
 
 bool record_fault(struct http_response *response, const char *name, const char *what)
@@ -96,7 +97,12 @@ static bool duration_take(struct taking *taking, const struct rk_json_value *val
         if (rk_json_read_i64(value, &duration_ns) != RK_OK) {
             return record_taking_fault(taking, "must be a duration");
         }
-        duration_hints_mark_value(value);
+        /* A check with too short an interval works, because it runs at the minimum interval. */
+        if (strcmp(taking->field.name, "Interval") != 0) {
+            duration_hints_mark_value(value);
+        } else if (duration_ns < (int64_t)NS_PER_MS) {
+            rk_json_mark_ignored(value);
+        }
     } else {
         if (!record_text_read(value, &taking->text)) {
             return record_taking_fault(taking, "must be a duration");

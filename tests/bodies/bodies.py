@@ -154,12 +154,12 @@ def test_values_and_transactions_keep_their_limits_and_texts():
         wait_for_empty_budget()
 
 
-def test_discarded_body_still_causes_its_warning():
+def test_discarded_body_still_causes_its_warning_or_refusal():
     for body, warning in (b"{}", None), (b"null", None), (b"x", IGNORED), (b"x" * MIB, IGNORED):
-        for method, path in ("GET", "/v1/catalog/services"), ("DELETE", "/v1/kv/missing"):
-            for framed in body, iter([body]):
-                response = call(method, path, framed)
-                same((response.status, response.headers["X-Raftkv-Warning"]), (200, warning), path)
+        for framed in lambda text: text, lambda text: iter([text]):
+            response = call("GET", "/v1/catalog/services", framed(body))
+            same((response.status, response.headers["X-Raftkv-Warning"]), (200, warning))
+            same(call("DELETE", "/v1/kv/missing", framed(body)).status, 400 if warning else 200)
 
 
 def test_stalled_uploads_to_every_route_leave_room_for_small_requests():

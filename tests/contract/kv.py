@@ -315,11 +315,12 @@ def pretty(site):
     check(body.startswith(b'[\n    {\n        "') and body.endswith(b"\n    }\n]\n"), repr(body))
 
 
-@case("1.5", "flags count by their presence, of two values the first, and what is unknown is ignored")
+@case("1.5", "a flag is on unless it is false, the first of two values counts, reads ignore the unknown")
 def parameters(site):
     site.put("c1.5", "x").is_true()
-    for raw in ("raw", "raw=", "raw=1", "raw=true", "raw=False", "unknown=1&raw"):
+    for raw in ("raw", "raw=", "raw=1", "raw=true", "unknown=1&raw"):
         same(site.get("c1.5", raw).body, b"x", raw)
+    same(site.get("c1.5", "raw=False").json()[0]["Key"], "c1.5", "raw=False")
     site.get("c1.5", "dc=dc1&dc=dc2&raw").is_as(200, "text/plain", b"x")
     site.get("c1.5", "dc=dc2").is_text(500, "No path to datacenter")
     same(site.get("c1.5", "dc=&raw&ns=default&partition=").body, b"x", "empty and default")

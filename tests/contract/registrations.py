@@ -171,9 +171,9 @@ def patroni(site):
         same(shown(site, "batman/pg1")["Tags"], [role], "Tags")
 
 
-@fresh_case(123, "unknown members are ignored")
+@fresh_case(123, "Consul's fields without effect, and unknown fields without a value, are ignored")
 def ignored(site):
-    add(site, Script="x", Connect={"Proxy": {"Command": ["x"]}})
+    add(site, Script="", Connect={"Proxy": {"Command": ["x"]}})
     same(read(site, "agent/services"), {"foo": FOO}, "services")
 
 

@@ -12,7 +12,9 @@ setting() { admin acl readable-secrets "$@"; }
 
 # create NAME [PATH] -- a token that has acl:read, and a query with that token
 create() {
-    as "$ROOT" 200 PUT 1 "${2:-acl/token}" -d '{"Policies": [{"Name": "auditor"}]}'
+    local body='{"Policies": [{"Name": "auditor"}]}'
+    [ $# = 1 ] || body='{}'
+    as "$ROOT" 200 PUT 1 "${2:-acl/token}" -d "$body"
     SECRET[$1]=$(jq -r .SecretID <<<"$BODY")
     ACCESSOR[$1]=$(jq -r .AccessorID <<<"$BODY")
     as "$ROOT" 200 POST 1 query -d "{\"Name\": \"$1\", \"Token\": \"${SECRET[$1]}\", \"Service\": {\"Service\": \"a\"}}"

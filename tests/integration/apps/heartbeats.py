@@ -339,14 +339,20 @@ def test_bad_requests_name_their_field() -> None:
     it = Process(App("bad"))
     faults: list[tuple[str, Any]] = [
         ("Node", ""), ("Instance", 5), ("Incarnation", 2 ** 53), ("Sequence", 0), ("Status", "up"),
-        ("TTL", "1ms"), ("Received", "1"), ("Restarts", -1), ("Service", []), ("Aplied", "x"),
-        ("Traffic", {"Seconds": -1}), ("Traffic", {"Request": 1}), ("Check", {"ID": "x"})]
+        ("TTL", "1ms"), ("Received", "1"), ("Restarts", -1), ("Service", []),
+        ("Traffic", {"Seconds": -1})]
     for name, value in faults:
         check(name.encode() in it.beat(400, **{name: value}), name)
     it.beat(400, Service={"Port": 70000})
     it.beat(400, Service={"Check": {"CheckID": "service:bad", "TTL": "1s"}})
     send("PUT", "apps/heartbeat/missing", it.state, 404)
     same(it.app.health(), [])
+
+
+def test_unknown_field_keeps_the_instance_in_service() -> None:
+    it = Process(App("newer")).start()
+    it.beat(Later="x", Traffic={"Later": 1})
+    same(it.app.health(), ["passing"])
 
 
 def test_loop_in_the_manual() -> None:

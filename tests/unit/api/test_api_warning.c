@@ -27,6 +27,8 @@ static const struct {
     {"PUT", "/v1/session/create", "{\"ID\":\"\",\"Namespace\":null,\"CreateIndex\":0}", NULL},
     {"PUT", "/v1/session/create", "{\"Checks\":[],\"NodeChecks\":[]}", NULL},
     {"PUT", REGISTER, "{\"Name\":\"a\",\"Port\":1,\"port\":2}", FIELD("Port")},
+    {"PUT", REGISTER, "{\"Name\":\"a\",\"Check\":{\"TCP\":\"localhost:1\",\"Interval\":10}}",
+     FIELD("Check.Interval")},
     /* The keys of a map are not fields. */
     {"PUT", REGISTER, "{\"name\":\"a\",\"Meta\":{\"any\":\"x\"}}", NULL},
     /* Zero values and read-only fields. */
