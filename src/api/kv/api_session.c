@@ -330,8 +330,9 @@ static bool node_checks_take(struct creation *creation, const struct rk_json_val
     }
     if (rk_json_is_given(checks) && record->checks_count == 0) {
         if (!is_default_checks(node_checks)) {
-            rk_json_mark_invalid(node_checks,
-                                 "has no effect beside an empty Checks: leave Checks out");
+            rk_json_mark_invalid(
+                node_checks,
+                "has no effect beside an empty Checks: leave Checks out, or name the checks there");
         }
         return true;
     }
