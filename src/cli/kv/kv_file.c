@@ -192,7 +192,7 @@ static enum rk_status ttl_take(struct kv_file *file, const struct rk_json_value 
 static bool unknown_field_report(void *context, const struct rk_json_unused *field)
 {
     (void)fault(context, field->value.text.data, field->path,
-                "is an unknown field; an entry has key, value, flags and ttl");
+                "is an unknown or repeated field; an entry has key, value, flags and ttl");
     return false;
 }
 

@@ -308,7 +308,7 @@ def test_import_refuses_unknown_fields_that_have_a_value() -> None:
     store({"app/a": "old"})
     for fields in ({"flag": 1}, {"namespace": "team"}, {"tll": "5s"}):
         run("kv", "import", stdin=file_of({"app/a": "new"}, **fields), status=2,
-            says=f"entry 1: {next(iter(fields))} is an unknown field")
+            says=f"entry 1: {next(iter(fields))} is an unknown")
     assert live() == {"app/a": "old"}
     run("kv", "import", stdin=file_of({"app/a": "new"}, note="", namespace="default", ttl=None))
     assert live() == {"app/a": "new"}

@@ -50,6 +50,40 @@ struct http_stub *node_start(const char *answer)
     return stub;
 }
 
+static const char *import_respond(void *context, const char *request)
+{
+    static char results[32 * 1024];
+    const char *const **next = context;
+    const char *read = strstr(request, "get-or-empty");
+
+    if (strncmp(request, "GET ", 4) == 0) {
+        return strstr(request, "?history") != NULL
+                   ? "HTTP/1.1 409 No history\r\nContent-Length: 0\r\n\r\n"
+                   : "HTTP/1.1 404 Nothing\r\nContent-Length: 0\r\n\r\n";
+    }
+    if (read == NULL) {
+        return (*next)[1] != NULL ? *(*next)++ : **next;
+    }
+    FILE *out = fmemopen(results, sizeof(results), "w");
+    fputs("HTTP/1.1 200 OK\r\nConnection: close\r\n\r\n{\"Results\":[", out);
+    while (read != NULL) {
+        read = strstr(read + 1, "get-or-empty");
+        fputs(read != NULL ? "{\"KV\":{\"Key\":\"k\"}}," : "{\"KV\":{\"Key\":\"k\"}}]}", out);
+    }
+    fclose(out);
+    return results;
+}
+
+struct http_stub *import_node_start(const char *const *answers)
+{
+    static const char *const *next;
+
+    next = answers;
+    struct http_stub *stub = http_stub_start_with(import_respond, (void *)&next);
+    snprintf(addr, sizeof(addr), "http://127.0.0.1:%u", http_stub_port(stub));
+    return stub;
+}
+
 void ck_assert_begins(const char *text, const char *start)
 {
     ck_assert_msg(strncmp(text, start, strlen(start)) == 0, "no \"%s\" at the start of: %s", start,

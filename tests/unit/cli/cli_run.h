@@ -26,6 +26,10 @@ enum cli_exit run_words(const char *input, const char *const *words);
 /* Starts a stub node that responds to every request with `answer`, and points RUN() at it. */
 struct http_stub *node_start(const char *answer);
 
+/* Starts a stub node without keys, schemas or a history, and points RUN() at it. It responds to the writes of an import with
+ * `answers` in order, and then repeats the last. The list ends with NULL, and is borrowed. */
+struct http_stub *import_node_start(const char *const *answers);
+
 #define OK_TRUE "HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\ntrue"
 
 /* Adds the tests of test_cli_kv.c. */

@@ -36,18 +36,10 @@ START_TEST(import_halves_a_batch_that_is_too_large_down_to_one_key)
 {
     static const char too_large[] =
         "HTTP/1.1 413 X\r\nConnection: close\r\n\r\nTransaction is too large to validate";
-    static const struct http_stub_answer answers[] = {
-        {NULL, OK_TRUE},
-        {NULL, "HTTP/1.1 403 No settings\r\nContent-Length: 0\r\n\r\n"},
-        {NULL, "HTTP/1.1 409 No history\r\nContent-Length: 0\r\n\r\n"},
-        {NULL, too_large},
-        {NULL, too_large},
-        {NULL, OK_TRUE},
-        {NULL, too_large}};
+    static const char *const answers[] = {too_large, too_large, OK_TRUE, too_large, NULL};
     static const char *const words[] = {"raftkv", "kv", "import", NULL};
-    struct http_stub *node = http_stub_start_sequence(answers, 7);
+    struct http_stub *node = import_node_start(answers);
 
-    (void)snprintf(addr, sizeof(addr), "127.0.0.1:%u", http_stub_port(node));
     ck_assert_int_eq(
         run_words("[{\"key\":\"a\"},{\"key\":\"b\"},{\"key\":\"c\"},{\"key\":\"d\"}]", words),
         CLI_REFUSED);

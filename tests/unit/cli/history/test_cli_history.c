@@ -101,7 +101,7 @@ END_TEST
     "{\"Key\":\"app/" key "\",\"Action\":\"update\",\"Restore\":\"" key "\",\"Growth\":" #growth "}"
 #define VALUES(changes, rest) OK_WITH("") "{\"To\":5,\"Index\":9,\"Changes\":[" changes "]" rest "}"
 #define NO_CONFLICT           ",\"Conflict\":false"
-#define BATCH                 "PUT /v1/history/revert/app/?recurse&cas=8 "
+#define BATCH                 "PUT /v1/history/revert/app/?recurse&cas=8&strict=false "
 #define DONE                  OK_WITH("") "{\"Index\":10}"
 #define PRINTED_PLAN                                                                               \
     "update app/a\nupdate app/b\nupdate app/c\nRevert to index 5: 0 to create, 3 to update, 0 to " \
@@ -114,6 +114,8 @@ static void batches_start(void)
     node_serve("GET " REVERT "2", PLAN(8, "app/a", CONTINUE));
     node_serve("GET " REVERT "5&start-after=app%2Fa ", VALUES(UPDATE("b") "," UPDATE("c"), ""));
     node_serve("GET /v1/schemas ", ANSWER("404"));
+    node_serve("GET /v1/apps?key=app/&recurse ", OK_WITH("") "[]");
+    node_serve("POST /v1/apps/preview ", OK_WITH("") "{\"Apps\":[]}");
     process_prints(PRINTED_PLAN);
     (void)node_expect("GET " REVERT "5&cas=8&limit=10000&restores");
 }
