@@ -119,7 +119,7 @@ def test_metrics_name_only_the_services_that_the_token_may_read():
 def test_metrics_and_causes_name_only_what_the_token_may_read():
     for name in "red", "blue":
         define(name)
-        done(ROOT, "DELETE", f"kv/sec/{name}/password", headers={"X-Raftkv-Message": "tidy up"})
+        done(ROOT, "DELETE", f"kv/sec/{name}/password?strict=false", headers={"X-Raftkv-Message": "tidy up"})
     wait_for("the series", lambda: 'app_name="blue"' in ask(ROOT, "GET", "/metrics").text)
     team = Token(rules("agent_prefix  read", "app red read"))
     for path in "/metrics", "agent/metrics", "apps/causes":
@@ -169,7 +169,7 @@ def test_forget_counts_hidden_apps_without_naming_them():
     for name in "kep", "kept2":
         done(ROOT, "PUT", f"apps/definition/{name}", {"Layers": [{"Name": "cfg/kept.yaml"}]})
         done(ROOT, "GET", f"app/{name}")
-    done(WRITER, "DELETE", "kv/cfg/kept.yaml")
+    done(WRITER, "DELETE", "kv/cfg/kept.yaml?strict=false")
     assert done(WRITER, "DELETE", "history/kv/cfg/kept.yaml") == {
         "KeptAppVersions": [{"App": "kep", "Version": 1}, {"App": "kept2", "Version": 1}],
         "KeptAppVersionsCount": 3}

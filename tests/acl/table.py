@@ -71,7 +71,7 @@ def furnish():
     done(ROOT, "GET", "app/sought")
     done(ROOT, "PUT", "kv/the-key.yaml", "{}")
     done(ROOT, "PUT", "apps/definition/broken", {"Layers": [{"Name": "the-key.yaml"}]})
-    done(ROOT, "DELETE", "kv/the-key.yaml")
+    done(ROOT, "DELETE", "kv/the-key.yaml?strict=false")
     wait_for("a cause", lambda: done(ROOT, "GET", "apps/causes"))
     done(ROOT, "PUT", "apps/freeze/broken", headers={"X-Raftkv-Message": "why"})
     return {"": "", "app": "the-app", "key": "the-key", "prefix": "the-key",

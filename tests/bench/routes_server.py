@@ -244,7 +244,7 @@ def fill_apps(server: Server) -> None:
         add_app(server, f"pooled-{number}", "pool", ["config/common.yaml"], 1)
         if number % 5 == 0:
             server.call("PUT", f"kv/config/pooled-{number}.yaml", "a: 1")
-            server.call("DELETE", f"kv/config/solo-{number}.yaml")
+            server.call("DELETE", f"kv/config/solo-{number}.yaml?strict=false")
     server.call("PUT", "kv/config/rare.yaml", "rare: 1")
     add_app(server, "shop", "shop", ["config/rare.yaml"], 3)
     add_app(server, "fleet", "fleet", [], 100 * server.scale)

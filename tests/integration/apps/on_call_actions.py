@@ -262,7 +262,8 @@ def test_hotfix_of_a_folder_key_hurries_only_that_key():
     patch("flat", "pool=2")
     put("vault/flat/other", "pending")
     for key, value in ("pin", "off"), ("pin", '{"a": null}\n'), ("db/new.yaml", "a: 1"), ("pin", ""):
-        same(run(f"kv put vault/flat/{key} - --now", stdin=value).splitlines(),
+        source = "-" if value else "''"
+        same(run(f"kv put vault/flat/{key} {source} --now", stdin=value).splitlines(),
              ["flat: the settings are stable", "flat2: the settings are stable"])
         for merged in document("flat"), document("flat2"):
             same((merged["pin"] if key == "pin" else merged["db"]["new.yaml"], "other" in merged),
@@ -536,7 +537,7 @@ def test_deletion_names_the_visible_apps_that_it_breaks():
     run("app set unseen --layer common.yaml --layer hidden.yaml")
     document("unseen")
     token = token_with("deleter", 'key "common.yaml" { policy = "write" }')
-    same(re.findall(r'"(.*?)"', printed(f"kv delete common.yaml --token {token}")),
+    same(re.findall(r'"(.*?)"', printed(f"kv delete common.yaml --no-strict --token {token}")),
          ["broken-a", "broken-b", "broken-c"])
 
 

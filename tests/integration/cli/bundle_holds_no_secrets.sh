@@ -48,7 +48,8 @@ as "${ID}0" 200 PUT 1 agent/service/register -d '{"Name": "LABEL-service", "MARK
 as "${ID}0" 200 PUT 1 kv/MARKER-layer.yaml -d 'MARKER-setting: 1'
 as "${ID}0" 200 PUT 1 apps/definition/LABEL-app -d '{"Layers": [{"Name": "MARKER-layer.yaml"}]}'
 as "${ID}0" 200 GET 1 app/LABEL-app
-as "${ID}0" 200 DELETE 1 'kv/MARKER-layer.yaml?force'
+as "${ID}0" 200 DELETE 1 'kv/MARKER-layer.yaml?strict=false'
+as "${ID}0" 404 GET 1 'kv/MARKER-layer.yaml?force'
 printf '\0\1\1\0\0\1\0\0\0\0\0\0\6marker\7service\6consul\0\0\1\0\1' >"/dev/udp/127.0.0.1/$DNS"
 log_comes_to_say 1 'event=input_ignored.*MARKER'
 log_comes_to_say 1 'event=query_denied name=marker'

@@ -116,7 +116,7 @@ def test_findings_reveal_only_what_the_token_may_read(cluster):
     for name in (MARKER, "visible"):
         cluster.must(f"kv put {name}.yaml 'a: 1'")
         cluster.must(f"app set {name} --layer {name}.yaml")
-        cluster.must(f"kv delete {name}.yaml")
+        cluster.must(f"kv delete {name}.yaml --no-strict")
     cluster.finds("app-broken", "warning")
     operator = cluster.token("operator", 'operator = "read"\napp "visible" { policy = "read" }')
     cluster.finds("apps-unnamed", "warning", evidence="^1 of", RAFTKV_TOKEN=operator)

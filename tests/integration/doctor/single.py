@@ -159,7 +159,7 @@ def test_apps_and_checks():
         web.beat("critical")
         cluster.finds("checks-failing", "warning", evidence="service:web-1000")
         web.beat()
-        cluster.must("kv delete idle.yaml")
+        cluster.must("kv delete idle.yaml --no-strict")
         cluster.all_commands_show(cluster.finds("app-broken", "warning"))
         cluster.must("kv put idle.yaml 'a: 1'")
         cluster.is_healthy()

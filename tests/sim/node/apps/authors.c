@@ -87,7 +87,8 @@ static void write_folder(struct world *world, struct app_request *request)
 
 static void delete_something(struct world *world, struct app_request *request)
 {
-    static const char *const suffixes[] = {".yaml", "/?recurse", "/user", "?recurse"};
+    static const char *const suffixes[] = {".yaml?strict=false", "/?recurse&strict=false", "/user",
+                                           "?recurse&strict=false"};
     const char *name = request->app->name;
 
     if (draw(world, 5) == 0) {
