@@ -38,18 +38,18 @@ as "" 200 PUT 1 acl/bootstrap -d "{\"BootstrapSecret\": \"${ID}0\"}"
 as "${ID}0" 200 PUT 1 acl/token -d "{\"SecretID\": \"${ID}1\", \"Description\": \"LABEL-token\"}"
 
 # Each of these requests puts a marker into the log, the audit records, the metrics or the table of clients.
-as "${ID}0" 200 PUT 1 'kv/MARKER-key?MARKER-parameter=MARKER' -d MARKER-value
+as "${ID}0" 200 PUT 1 kv/MARKER-key -d MARKER-value
+as "${ID}0" 200 GET 1 'kv/MARKER-key?MARKER-parameter=MARKER'
 as "" 403 GET 1 "kv/MARKER-key?token=${ID}9"
 as "${ID}1" 403 GET 1 kv/MARKER-key
 as "${ID}0" 404 GET 1 MARKER-path
 as "${ID}0" 200 PUT 1 secret-prefix/MARKER-prefix/
-as "${ID}0" 200 PUT 1 agent/service/register -d '{"Name": "LABEL-service", "MARKER-field": 1,
+as "${ID}0" 200 PUT 1 agent/service/register -d '{"Name": "LABEL-service",
     "Check": {"HTTP": "http://user:MARKER-password@127.0.0.1:1/MARKER", "Interval": "1s", "Status": "passing"}}'
 as "${ID}0" 200 PUT 1 kv/MARKER-layer.yaml -d 'MARKER-setting: 1'
 as "${ID}0" 200 PUT 1 apps/definition/LABEL-app -d '{"Layers": [{"Name": "MARKER-layer.yaml"}]}'
 as "${ID}0" 200 GET 1 app/LABEL-app
 as "${ID}0" 200 DELETE 1 'kv/MARKER-layer.yaml?strict=false'
-as "${ID}0" 404 GET 1 'kv/MARKER-layer.yaml?force'
 printf '\0\1\1\0\0\1\0\0\0\0\0\0\6marker\7service\6consul\0\0\1\0\1' >"/dev/udp/127.0.0.1/$DNS"
 log_comes_to_say 1 'event=input_ignored.*MARKER'
 log_comes_to_say 1 'event=query_denied name=marker'

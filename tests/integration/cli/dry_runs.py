@@ -76,8 +76,8 @@ def limits_fail_the_dry_run() -> None:
     predicted("put", "limit", "x", "--ttl", "100000h", status=1)
     for key in ("/", "a\nb", "k" * 5000):
         predicted("put", key, "x", status=1)
-        predicted("delete", key, status=1)
-    predicted("delete", "/", "--recurse", status=1, says="cannot begin with a slash")
+        predicted("delete", key, status=2 if key == "/" else 1)
+    predicted("delete", "/", "--recurse", status=2, says="--all")
 
 
 def conditions_are_evaluated() -> None:

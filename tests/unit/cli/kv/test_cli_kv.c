@@ -208,6 +208,11 @@ END_TEST
 
 #define TXN_DONE "HTTP/1.1 200 OK\r\nContent-Length: 29\r\n\r\n{\"Results\":[],\"Errors\":null} "
 
+#define NO_HISTORY \
+    "raftkv: kv import: warning: the key history is off, so no revert can undo the changes\n"
+
+static const char *const accepts_all[] = {TXN_DONE, NULL};
+
 static enum cli_exit import(const char *input)
 {
     const char *const words[] = {"raftkv", "kv", "import", NULL};
@@ -216,7 +221,7 @@ static enum cli_exit import(const char *input)
 
 START_TEST(import_writes_what_export_wrote)
 {
-    struct http_stub *node = node_start(TXN_DONE);
+    struct http_stub *node = import_node_start(accepts_all);
 
     ck_assert_int_eq(import(EXPORTED), CLI_DONE);
 
@@ -225,14 +230,14 @@ START_TEST(import_writes_what_export_wrote)
                        "\r\n\r\n[{\"KV\":{\"Verb\":\"set\",\"Key\":\"a\\u003c\\\"]\","
                        "\"Flags\":18446744073709551615,\"Value\":\"dg==\"}},"
                        "{\"KV\":{\"Verb\":\"set\",\"Key\":\"b\",\"Flags\":0,\"Value\":\"\"}}]");
-    ck_assert_str_eq(err_text, "");
+    ck_assert_str_eq(err_text, NO_HISTORY);
     http_stub_stop(node);
 }
 END_TEST
 
 START_TEST(import_takes_a_key_in_bytes)
 {
-    struct http_stub *node = node_start(TXN_DONE);
+    struct http_stub *node = import_node_start(accepts_all);
 
     ck_assert_int_eq(import(BYTES_EXPORTED), CLI_DONE);
 
@@ -244,53 +249,24 @@ END_TEST
 
 START_TEST(import_says_that_leading_slashes_are_left_out)
 {
-    struct http_stub *node = node_start(TXN_DONE);
+    struct http_stub *node = import_node_start(accepts_all);
 
     ck_assert_int_eq(import("[{\"key\":\"/a\"},{\"key\":\"b/\"}]"), CLI_DONE);
 
-    ck_assert_str_eq(err_text, "raftkv: kv import: keys whose leading slash was removed: 1\n");
+    ck_assert_str_eq(err_text,
+                     "raftkv: kv import: keys whose leading slash was removed: 1\n" NO_HISTORY);
     http_stub_stop(node);
 }
 END_TEST
 
-START_TEST(import_warns_about_unknown_fields_and_emptied_keys)
+START_TEST(import_writes_nothing_if_it_cannot_look_for_locks)
 {
     struct http_stub *node = node_start(TXN_DONE);
 
-    ck_assert_int_eq(import("[{\"key\":\"a\",\"value\":\"\",\"falgs\":1,\"ModifyIndex\":7},"
-                            "{\"key\":\"b\",\"vaule\":\"dg==\",\"falgs\":1},{\"key\":\"c\"}]"),
-                     CLI_DONE);
+    ck_assert_int_eq(import("[{\"key\":\"a\"}]"), CLI_REFUSED);
 
-    ck_assert_str_eq(
-        err_text,
-        "raftkv: warning: field \"falgs\" is ignored\n"
-        "raftkv: warning: field \"vaule\" is ignored\n"
-        "raftkv: warning: entry 2 has no \"value\" field, so key \"b\" is set to an empty value\n");
-    http_stub_stop(node);
-}
-END_TEST
-
-START_TEST(import_limits_its_warnings)
-{
-    struct http_stub *node = node_start(TXN_DONE);
-    struct rk_buf text;
-    uint32_t lines = 0;
-
-    rk_buf_init(&text, 1 << 20);
-    for (uint32_t i = 0; i < 100; i++) {
-        rk_buf_append_text(&text, i == 0 ? "[{\"key\":\"k\",\"x" : ",{\"key\":\"k\",\"x");
-        rk_buf_append_u64(&text, i);
-        rk_buf_append_text(&text, "\":1}");
-    }
-    rk_buf_append(&text, "]", 2);
-    ck_assert_int_eq(import((const char *)text.data), CLI_DONE);
-
-    for (const char *at = err_text; *at != '\0'; at++) {
-        lines += *at == '\n';
-    }
-    ck_assert_uint_eq(lines, 50 + 1 + 10 + 1);
-    ck_assert_contains(err_text, "further keys that are set to an empty value: 90\n");
-    rk_buf_done(&text);
+    ck_assert_contains(err_text, "cannot check the keys for locks; nothing was written");
+    ck_assert_contains(http_stub_request(node), "get-or-empty");
     http_stub_stop(node);
 }
 END_TEST
@@ -335,6 +311,8 @@ static const struct {
     {"{\"key\":\"a\"}", "line 1: not a JSON array of keys"},
     {"[\n\"a\"]", "line 2, entry 1: not an object with key, flags and value"},
     {"[{\"key\":\"a\"},\n{\"flags\":1}]", "line 2, entry 2: key is missing"},
+    {"[{\"key\":\"a\",\n\"vaule\":\"dg==\"}]", "line 2, entry 1: vaule is an unknown"},
+    {"[{\"keybytes\":\"L2E=\",\"ttl\":\"1h\"}]", "ttl needs a key without a leading slash"},
     {"[{\"key\":\"\"}]", "line 1, entry 1: key must be a non-empty string"},
     {"[{\"key\":\"//\"}]", "line 1, entry 1: key consists only of slashes"},
     {"[{\"keybytes\":\"!\"}]", "line 1, entry 1: keybytes is not base64"},
@@ -367,12 +345,12 @@ END_TEST
 /* Names as other programs write them, members that are not looked at, escapes in base64. */
 START_TEST(import_is_lenient_where_json_is)
 {
-    struct http_stub *node = node_start(TXN_DONE);
+    struct http_stub *node = import_node_start(accepts_all);
 
     ck_assert_int_eq(
         import(
             "\xef\xbb\xbf[{\"Namespace\":\"default\",\"V\\u0061LUE\":\"\\/\\/8=\",\"flags\":null,"
-            "\"key\":7,\"Key\":\"a\"}]\r\n"),
+            "\"note\":\"\",\"Key\":\"a\"}]\r\n"),
         CLI_DONE);
 
     ck_assert_contains(http_stub_request(node), "\"Key\":\"a\",\"Flags\":0,\"Value\":\"//8=\"");
@@ -395,19 +373,15 @@ static void many_keys(struct rk_buf *text, uint32_t count)
 /* Every server of this API accepts 128 operations, so that is the size after the whole file was rejected. */
 START_TEST(import_goes_in_chunks)
 {
-    static const struct http_stub_answer answers[] = {
-        {NULL, "HTTP/1.1 404 No schemas\r\nContent-Length: 0\r\n\r\n"},
-        {NULL, "HTTP/1.1 403 No settings\r\nContent-Length: 0\r\n\r\n"},
-        {NULL, "HTTP/1.1 409 No history\r\nContent-Length: 0\r\n\r\n"},
-        {NULL, "HTTP/1.1 413 Too large\r\nContent-Length: 0\r\n\r\n"},
-        {NULL, "HTTP/1.1 429 Rate limit\r\nContent-Length: 0\r\n\r\n"},
-        {NULL, TXN_DONE},
-        {NULL, TXN_DONE},
-        {NULL, "HTTP/1.1 500 No\r\nContent-Length: 4\r\n\r\nlate"},
-    };
+    static const char *const answers[] = {"HTTP/1.1 413 Too large\r\nContent-Length: 0\r\n\r\n",
+                                          "HTTP/1.1 429 Rate limit\r\nContent-Length: 0\r\n\r\n",
+                                          TXN_DONE,
+                                          TXN_DONE,
+                                          "HTTP/1.1 500 No\r\nContent-Length: 4\r\n\r\nlate",
+                                          NULL};
     struct rk_buf text;
-    struct http_stub *node = http_stub_start_sequence(answers, 8);
-    snprintf(addr, sizeof(addr), "127.0.0.1:%u", http_stub_port(node));
+    struct http_stub *node = import_node_start(answers);
+
     many_keys(&text, 300);
 
     ck_assert_int_eq(import((const char *)text.data), CLI_REFUSED);
@@ -428,7 +402,7 @@ START_TEST(import_sends_full_chunks_to_the_end)
     enum { CHUNK_KEYS = 128, CHUNKS = 50 };
     char name[] = "/tmp/test_cli-XXXXXX";
     const char *const words[] = {"raftkv", "kv", "import", name, NULL};
-    struct http_stub *node = node_start(TXN_DONE);
+    struct http_stub *node = import_node_start(accepts_all);
     FILE *file = fdopen(mkstemp(name), "w");
     struct rk_buf text;
 
@@ -446,7 +420,7 @@ END_TEST
 
 START_TEST(import_as_json_counts_the_keys)
 {
-    struct http_stub *node = node_start(TXN_DONE);
+    struct http_stub *node = import_node_start(accepts_all);
     const char *const words[] = {"raftkv", "kv", "import", "--json", NULL};
 
     ck_assert_int_eq(run_words("[{\"key\":\"a\"},{\"key\":\"b\"}]", words), CLI_DONE);
@@ -523,8 +497,7 @@ void kv_file_tests_add(TCase *tcase)
     tcase_add_test(tcase, import_writes_what_export_wrote);
     tcase_add_test(tcase, import_takes_a_key_in_bytes);
     tcase_add_test(tcase, import_says_that_leading_slashes_are_left_out);
-    tcase_add_test(tcase, import_warns_about_unknown_fields_and_emptied_keys);
-    tcase_add_test(tcase, import_limits_its_warnings);
+    tcase_add_test(tcase, import_writes_nothing_if_it_cannot_look_for_locks);
     tcase_add_test(tcase, warnings_of_the_node_are_printed_once_and_safely);
     tcase_add_test(tcase, import_of_nothing_sends_nothing);
     tcase_add_loop_test(tcase, bad_file_names_the_place_and_sends_nothing, 0,
