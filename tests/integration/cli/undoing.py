@@ -83,7 +83,8 @@ def relayed(words: list[str], nth: int, on_write: Callable[[subprocess.Popen[str
                     return self.send_error(status) if status else None
             self.send_response_only(response.status)
             for name, value in response.getheaders():
-                if name.lower() not in ("transfer-encoding", "connection"):
+                # Without the cluster time, a write has no idempotency key, so a lost response is final.
+                if name.lower() not in ("transfer-encoding", "connection", "x-raftkv-cluster-time"):
                     self.send_header(name, value)
             self.end_headers()
             self.wfile.write(response.read())
