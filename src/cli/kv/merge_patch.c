@@ -166,20 +166,34 @@ static bool is_boolean_in_app(const struct cli *cli, struct rk_bytes key,
     return is_boolean;
 }
 
-/* Whether the text becomes a boolean, or else is refused. JSON other than a number states its own type. */
-static bool wants_boolean(const struct cli *cli, struct rk_bytes key, enum settings_format format,
-                          const struct setting_place *place, const char *text)
+/* Sets *ret if the text stands for a boolean at this place. Returns NULL, or why the text is refused. */
+static const char *boolean_take(const struct cli *cli, const struct settings_source *source,
+                                enum settings_format format, const struct setting_place *place,
+                                const char *text, struct rk_bytes *ret)
 {
     const struct document_node *old = place->steps[place->count - 1].old;
+    const char *boolean = spelling_boolean(rk_bytes_of(text));
     struct rk_bytes json;
 
-    if (is_json(text, &json) && strchr("tfn\"[{", json.data[0]) != NULL) {
-        return false;
+    /* JSON other than a number states its own type. */
+    if (settings_format_is_flat(format) ||
+        (is_json(text, &json) && strchr("tfn\"[{", json.data[0]) != NULL)) {
+        return NULL;
     }
-    return old != NULL
-               ? old->kind == DOCUMENT_BOOLEAN
-               : !settings_format_is_flat(format) && spelling_boolean(rk_bytes_of(text)) != NULL &&
-                     is_boolean_in_app(cli, key, place);
+    if (boolean == NULL) {
+        return old != NULL && old->kind == DOCUMENT_BOOLEAN
+                   ? "the setting is a boolean; write true, false, on, off, yes or no, or pass a "
+                     "whole patch to change its type"
+                   : NULL;
+    }
+    if (old == NULL ? is_boolean_in_app(cli, source->key, place) : old->kind == DOCUMENT_BOOLEAN) {
+        *ret = rk_bytes_of(boolean);
+    } else if (old != NULL && old->kind == DOCUMENT_STRING && spelling_boolean(old->text) != NULL &&
+               !is_quoted(source->text, old)) {
+        return "the old value is a boolean in YAML 1.1, but a string in 1.2; write true or false, "
+               "or a string in double quotes, as in 'mode=\"off\"'";
+    }
+    return NULL;
 }
 
 /* Sets edit->json. */
@@ -322,16 +336,13 @@ enum cli_exit merge_patch_build(const struct cli *cli, const char *const *assign
                     "an earlier argument sets the same setting, its parent or a part of it"));
             return CLI_USAGE;
         }
-        const char *boolean = spelling_boolean(rk_bytes_of(text));
-        if (!wants_boolean(cli, source->key, value->format, &place, text)) {
-            value_take(assignments[i], source->text, value, edit, patch);
-        } else if (boolean != NULL) {
-            edit->json = rk_bytes_of(boolean);
-        } else {
-            name_report(cli, assignments[i],
-                        rk_bytes_of("the setting is a boolean; write true, false, on, off, yes or "
-                                    "no, or pass a whole patch to change its type"));
+        const char *refusal = boolean_take(cli, source, value->format, &place, text, &edit->json);
+        if (refusal != NULL) {
+            name_report(cli, assignments[i], rk_bytes_of(refusal));
             return CLI_REFUSED;
+        }
+        if (edit->json.size == 0) {
+            value_take(assignments[i], source->text, value, edit, patch);
         }
         nesting_warn(patch, assignments[i], &place);
         patch->document =

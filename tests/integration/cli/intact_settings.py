@@ -57,6 +57,13 @@ def test_other_words_do_not_replace_a_boolean() -> None:
          {"sale": "auto", "mode": "off", "log": "off"})
 
 
+def test_word_over_an_unquoted_word_is_ambiguous() -> None:
+    store({"y.yaml": "a: on\nb: 'on'\ncountry: no\n"})
+    run("kv", "patch", "y.yaml", "a=off", status=1, says="YAML 1.1")
+    run("kv", "patch", "y.yaml", "a=false", "b=off", "country=se")
+    same(live()["y.yaml"], "a: false\nb: 'off'\ncountry: se\n")
+
+
 def test_only_a_word_that_overrides_a_boolean_is_converted() -> None:
     store({"f.json": '{"a": true, "b": true, "c": "on", "d": true, "e": true}', "f.env": "e=no\n",
            "f/a": "off", "f/b": "never", "f/c": "off", "f/d": "off", "f/new": "off"})
@@ -75,7 +82,8 @@ def test_hotfix_of_a_folder_gives_a_boolean() -> None:
 
 def test_second_spelling_is_refused() -> None:
     store({"t.yaml": "db:\n  max-pool: 5\n", "t.env": "DB_URL=a\n"})
-    for key, patch in ("t.yaml", {"db": {"maxPool": 9}}), ("t.yaml", {"db.max-pool": 9}), ("t.env", {"db_url": "b"}):
+    for key, patch in (("t.yaml", {"db": {"maxPool": 9}}), ("t.yaml", {"db.max-pool": 9}),
+                       ("t.env", {"db_url": "b"})):
         same(status_of("PATCH", f"kv/{key}", patch), 422, patch)
         for flags in [], ["--dry-run"]:
             run("kv", "patch", key, json.dumps(patch), *flags, status=1, says="differs from this one only")

@@ -41,7 +41,7 @@ must service register web --id web-1 --port 8081
 must snapshot save backup.rkb
 must env shop --cache late.cache --once -- true
 
-follow env env shop --debounce 10ms --cache env.cache -- "${PROGRAM[@]}"
+follow env env shop --no-require-keys --debounce 10ms --cache env.cache -- "${PROGRAM[@]}"
 follow keys kv watch shop/ --debounce 10ms -- cat
 follow instances service watch web --debounce 10ms -- cat
 follow key_stream kv watch shop/
@@ -52,7 +52,7 @@ note "the new cluster rejects the token"
 node_stop 1
 rm -r d1
 node_begin "--acl on"
-follow late env shop --debounce 10ms --cache late.cache -- "${PROGRAM[@]}"
+follow late env shop --no-require-keys --debounce 10ms --cache late.cache -- "${PROGRAM[@]}"
 shows "different cluster.*denies access" "${WATCHERS[@]/%/.err}"
 
 note "the new cluster is empty"

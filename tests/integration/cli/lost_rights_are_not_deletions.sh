@@ -80,11 +80,13 @@ must service register web --id web2 --node h2 --address 127.0.0.1
 grant app/ web .
 must kv export app/empty/ --token-file app.token
 # shellcheck disable=SC2016 # the command's shell expands them
-follow env env app --debounce 1ms -- sh -c 'echo "a=${a-} b=${b-} c=${c-}"; exec tail -f /dev/null'
-follow handler kv watch app/ --debounce 1ms -- jq -c 'map(.Key)'
+follow env env app --no-require-keys --debounce 1ms -- sh -c 'echo "a=${a-} b=${b-} c=${c-}"; exec tail -f /dev/null'
+follow handler kv watch app/ --no-require-keys --debounce 1ms -- jq -c 'map(.Key)'
+# shellcheck disable=SC2016
+follow strict env app --debounce 1ms -- sh -c 'echo "c=$c"; exec tail -f /dev/null'
 follow stream kv watch app/
 follow service service watch web
-shows 1 . env.out handler.out stream.out
+shows 1 . strict.out env.out handler.out stream.out
 shows 1 listed service.out
 
 note "all is lost, and a change made meanwhile arrives afterwards"
@@ -99,7 +101,7 @@ shows 1 resuming service.err
 note "a part is lost"
 grant 'app/a app/c' web h1
 shows 1 "lacks permission 'key:read' on \"app/b\"" env.err handler.err
-shows 1 "lacks permission 'key:read' on part of \"app/\"" stream.err
+shows 1 "lacks permission 'key:read' on part of \"app/\"" stream.err strict.err
 shows 1 "lacks permission 'node:read' on \"h2\"" service.err
 follow partial kv watch app/
 shows 1 start partial.out
@@ -119,6 +121,7 @@ must service deregister web2 --node h2
 shows 1 delete.web2 service.out
 ! grep -E 'a= |b= c=1?$' env.out || fail "env lost a variable"
 ! grep -Fx -e '[]' -e '["app/a"]' handler.out || fail "the handler lost a key"
+! grep c=2 strict.out || fail "env restarted its command with partial rights"
 ! has 2 reset service.out || fail "service watch listed again: $(cat service.out)"
 
 note "the token is rotated"

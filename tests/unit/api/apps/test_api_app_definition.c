@@ -223,6 +223,38 @@ START_TEST(first_app_has_an_author_without_key_history)
 }
 END_TEST
 
+/* An earlier release has stored the schema. */
+START_TEST(typo_in_the_stored_schema_blocks_no_other_change)
+{
+    const struct sm_root root = sm_publish(harness.sm);
+    const struct sm_place place = {.index = ++harness.index, .term = 3, .time_ms = harness.time_ms};
+    struct sm_app app;
+    struct rk_buf record;
+    struct rk_buf command;
+    struct sm_result result;
+
+    ck_assert(sm_app_get(&root, rk_bytes_of("shop/prod"), &app));
+    app.definition.schema = rk_bytes_of("requried: [a]");
+    rk_buf_init(&record, RK_COMMAND_SIZE_MAX);
+    sm_app_definition_encode(&app.definition, &record);
+    rk_buf_init(&command, RK_COMMAND_SIZE_MAX);
+    sm_command_encode(&(struct sm_command){.type = SM_COMMAND_APP_SET,
+                                           .app_set = {.name = rk_bytes_of("shop/prod"),
+                                                       .record = rk_buf_bytes(&record)}},
+                      &command);
+    ck_assert_int_eq(sm_apply(harness.sm, &place, rk_buf_bytes(&command), &result), RK_OK);
+    sm_result_done(&result);
+    rk_buf_done(&command);
+    rk_buf_done(&record);
+    change(SHOP_DEFINITION, "{" ONE_LAYER ",`Schema`:`requried: [a]`}");
+    change("/v1/kv/base.yaml", "db: {pool: 2}");
+    get(SHOP_DOCUMENT);
+    has("`pool`:2");
+    expect_containing("PUT", SHOP_DEFINITION, quoted("{" ONE_LAYER ",`Schema`:`requried: [b]`}"),
+                      422, "did you mean");
+}
+END_TEST
+
 TEST_SUITE(api_app_definition)
 {
     tcase_add_checked_fixture(tcase, shop_open, harness_close);
@@ -231,6 +263,7 @@ TEST_SUITE(api_app_definition)
                         sizeof(mistakes) / sizeof(mistakes[0]));
     tcase_add_test(tcase, every_route_rejects_an_invalid_name);
     tcase_add_test(tcase, sizes_are_limited);
+    tcase_add_test(tcase, typo_in_the_stored_schema_blocks_no_other_change);
     tcase_add_test(tcase, ten_thousand_apps_are_the_limit_and_are_listed_in_slices);
     tcase_add_test(tcase, only_a_working_app_is_protected_from_a_broken_definition);
     tcase_add_test(tcase, dry_run_reports_the_change_and_writes_nothing);
