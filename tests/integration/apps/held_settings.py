@@ -53,7 +53,7 @@ def test_secret_that_changed_with_other_settings_is_kept_only_on_request():
         define(app)
         run(f"kv put {app}2/mode bad")
         run(f"kv put vault/{app}2/pin current")
-        run(f"app set {app} --layer {app}2/ --layer vault/{app}2/")
+        run(f"app set {app} --layer {app}2/ --layer vault/{app}2/ --overwrite")
         run(f"app rollback {app} --yes {flags}")
         same(document(app), {"mode": "good", "pin": pin})
         assert pin not in run(f"app get {app} --explain")

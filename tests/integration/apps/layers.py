@@ -138,7 +138,7 @@ def test_each_format_has_its_own_warnings() -> None:
 def test_write_shows_only_the_warnings_that_it_causes() -> None:
     put("pay/a.yaml", "grpc:\npay: true")
     same(places(warnings("app set pay --layer pay/a.yaml --optional-layer pay/b/")), ["pay/a.yaml: line 1"])
-    same(places(warnings("kv put pay/b/pay false")), ["pay/b/pay"])
+    same(places(warnings("kv put pay/b/pay never")), ["pay/b/pay"])
     same(warnings("kv put pay/a.yaml -", "new: 1\ngrpc:\npay: true"), [])
     assert "Warnings:   pay/a.yaml: line 2: " in run("app status pay")
     same(warnings("kv put pay/a.yaml -", "grpc: {}"), [])
@@ -159,7 +159,7 @@ def test_write_to_a_large_folder_is_checked() -> None:
         write(f"wide/{number}", "")
     run("kv sync wide wide/ --batches --yes")
     run("app set wide --layer wide.yaml --layer wide/")
-    same(places(warnings("kv put wide/pay false")), ["wide/pay"])
+    same(places(warnings("kv put wide/pay never")), ["wide/pay"])
     run("kv put wide/99/below 1", 1, "wide/99")  # the search for warnings does not read that far
 
 

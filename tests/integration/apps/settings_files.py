@@ -108,17 +108,24 @@ def test_removal_from_names_with_a_gap_is_reported():
         run(f"kv patch map.properties {words}", says="have a gap")
 
 
+def test_second_spelling_is_refused():
+    for key, text, words, says in [
+        ("twin.yml", SERVERS, "s.1.Port=9", "line 4, column 5: /s/1/port"),
+        ("twin.yml", "db.url: 1", "[db][url]=2", "line 1, column 1: /db.url"),
+        ("twin.properties", "max-pool=1", "maxPool=2 --dry-run", "only in case"),
+    ]:
+        put(key, text)
+        run(f"kv patch {key} {words}", 1, says)
+
+
 def test_surprising_result_is_reported():
     for key, text, words, says in [
         ("say.yml", PROFILES, "db.host=k n=1", '1 (document 1)\ndb.host: "h" -> "k" (document 2)'),
         ("say.yml", SERVERS, "s.1.port=9", "s[1].port: 81 -> 9"),
-        ("say.yml", SERVERS, "s.1.Port=9", "only in case"),
         ("say.yml", "tls: false", "tls.cert=x", 'tls: false -> {"cert":"x"}'),
         ("say.yml", "a: auto", "a=false", "stored as a string"),
         ("say.yml", "a: 1", "b[c]=1", "nested setting"),
         ("say.yml", "a: 1", "b=null", "no setting has changed"),
-        ("say.yml", "db.url: 1", "[db][url]=2", "line 3 differs from the one on line 1"),
-        ("say.properties", "max-pool=1", "maxPool=2 --dry-run", "only in case"),
         ("say.properties", "h[0]=a", "h=c", 'h: (list) -> "c"\nh[0]: "a" -> (not set)'),
         ("say.properties", "a=1", "page[404]=x", "do not start at 0"),
         ("say.properties", "c[0]=ok\nc[404]=x", "c[500]=y", "have a gap"),

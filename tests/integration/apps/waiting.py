@@ -205,7 +205,7 @@ def test_only_a_new_failure_ends_the_wait_for_other_apps():
 def test_removing_the_layer_fails_the_wait():
     define("cut")
     job = sync("cut").prints("version 2 is")
-    run("app set cut --layer cut/more/ --steps none")
+    run("app set cut --layer cut/more/ --steps none --overwrite")
     job.exits(3, "a layer was removed")
 
 

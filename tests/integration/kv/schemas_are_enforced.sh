@@ -20,8 +20,10 @@ put "$LEADER" app/old '"text"'
 
 cli 3 'app/old: line 1, column 1' schema set app/ "$WORK/integer.json" --dry-run
 cli 1 'No schema' schema get app/
-cli 1 'tpye' schema set app/ "$WORK/misspelt.json" --strict
-cli 0 'did you mean "type"' schema set app/ "$WORK/misspelt.json" --dry-run
+cli 1 'did you mean "type"' schema set app/ "$WORK/misspelt.json"
+echo '{"x-kind": "string"}' >"$WORK/extended.json"
+cli 1 'x-kind' schema set app/ "$WORK/extended.json" --strict
+cli 0 'has no effect' schema set app/ "$WORK/extended.json" --dry-run
 cli 2 'absent.json' schema set app/ "$WORK/absent.json"
 cli 0 'Keys checked: 1. Violations: 1.' schema set app/ "$WORK/integer.json"
 cli 0 '{"type": "integer"}' schema get app/
