@@ -1,10 +1,10 @@
 #include "cli/history/batch_series.h"
 
-#include "base/text/rfc3339.h"
-#include "cli/history/history_call.h"
-#include "cli/sync/history_scan.h"
+#include <string.h>
 
-enum { GAP_MS_MAX = 60 * 1000 };
+#include "base/text/rfc3339.h"
+
+enum { GAP_MS_MAX = 60 * 1000, PAGE_VERSIONS_MAX = 1000 };
 
 struct series {
     const json_t *last;
@@ -27,9 +27,9 @@ static bool is_alike(const json_t *a, const json_t *b)
     return is_equal;
 }
 
-static bool version_take(void *context, json_t *version)
+/* Takes the next older version in the folder, and returns whether more are needed. */
+static bool version_take(struct series *series, const json_t *version)
 {
-    struct series *series = context;
     const uint64_t index = reply_take_number(version, "Index");
     uint64_t time_ms = 0;
     struct rk_buf key;
@@ -58,20 +58,22 @@ static bool version_take(void *context, json_t *version)
     return !is_repeated;
 }
 
-uint64_t batch_series_start(const struct cli *cli, const char *folder, const json_t *last)
+uint64_t batch_series_start(struct history_call *call, const json_t *last)
 {
-    struct series series = {.last = last, .current = reply_take_number(last, "Index")};
+    struct series series = {
+        .last = last, .indexes = json_object(), .current = reply_take_number(last, "Index")};
+    const char *cause = reply_text(last, "Cause");
+    bool continues = strcmp(cause, "transaction") == 0 || strcmp(cause, "revert") == 0;
 
-    if (!history_has_cause(last, "transaction") && !history_has_cause(last, "revert")) {
-        return series.current;
+    while (continues) {
+        continues = history_call_versions(call, NULL, PAGE_VERSIONS_MAX);
+        series.current = continues ? series.current : 0;
+        for (size_t i = 0; continues && i < json_array_size(call->http.json); i++) {
+            continues = version_take(&series, json_array_get(call->http.json, i));
+        }
+        continues = continues && call->http.cursor.size > 0;
     }
-    struct call call = history_scan_begin(cli);
-    series.indexes = json_object();
-    if (!history_scan(&call, rk_bytes_of(folder), true, version_take, &series)) {
-        (void)call_refused(&call);
-        series.current = 0;
-    }
+    rk_buf_reset(&call->http.cursor);
     json_decref(series.indexes);
-    call_done(&call);
     return series.current;
 }

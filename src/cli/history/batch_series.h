@@ -9,10 +9,11 @@
 #ifndef RK_CLI_HISTORY_BATCH_SERIES_H
 #define RK_CLI_HISTORY_BATCH_SERIES_H
 
-#include "cli/call.h"
+#include "cli/history/history_call.h"
 
-/* `last` is the newest version in the folder. Returns the index of the first batch, which is that of `last` if there are no
- * others. Returns 0, with the cause on cli->err, if the history cannot be read. */
-uint64_t batch_series_start(const struct cli *cli, const char *folder, const json_t *last);
+/* `last` is the newest version in the call's folder.
+ * Returns the index of the first batch, which is that of `last` if there are no others.
+ * Returns 0, with the cause on cli->err, if the history cannot be read. */
+uint64_t batch_series_start(struct history_call *call, const json_t *last);
 
 #endif

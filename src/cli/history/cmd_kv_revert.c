@@ -310,10 +310,10 @@ static uint64_t last_change_read(struct history_call *call)
 }
 
 /* Undoing only the last batch of a change would leave a state that nobody intended. */
-static bool last_change_is_whole(const struct revert *revert)
+static bool last_change_is_whole(struct revert *revert)
 {
     const struct cli *cli = revert->call.http.cli;
-    const uint64_t start = batch_series_start(cli, revert->call.key, revert->last_change);
+    const uint64_t start = batch_series_start(&revert->call, revert->last_change);
     struct undo_command last = {.key = revert->call.key,
                                 .is_folder = true,
                                 .to_index = revert->to_index,

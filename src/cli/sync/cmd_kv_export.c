@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/text/json_write.h"
 #include "base/text/parse.h"
@@ -58,7 +59,8 @@ static bool is_open_file(FILE *out)
 {
     struct stat info;
 
-    return fstat(fileno(out), &info) == 0 && S_ISREG(info.st_mode) && (info.st_mode & 077) != 0;
+    return out == stdout && fstat(STDOUT_FILENO, &info) == 0 && S_ISREG(info.st_mode) &&
+           (info.st_mode & 077) != 0;
 }
 
 /* The shell has created the file with its umask. */
@@ -68,7 +70,7 @@ static bool output_protect(struct exporting *exporting, struct rk_bytes key)
         return true;
     }
     exporting->is_open_file = false;
-    if (fchmod(fileno(exporting->cli->out), 0600) != 0) {
+    if (fchmod(STDOUT_FILENO, 0600) != 0) {
         cli_note(exporting->cli,
                  "cannot make the output file private, which has secrets: %s; choose another "
                  "file, or write to a pipe",
