@@ -119,6 +119,7 @@ exports['a comparison masks secrets, and copying one to an ordinary key needs co
   await page.sees('ins', 'hunter1');
   await review(page);
   await page.click('dialog label', '1 secret out of');
+  await page.click('dialog label', 'Overwrite or delete 1 secret');
   await page.click('dialog button', 'Copy');
   await node.holds('h/out/pin', 'hunter1');
 };
