@@ -50,12 +50,14 @@ static enum rk_status flag_unknown(const char *argument, char *message, size_t m
     return RK_INVALID;
 }
 
-/* For any other flag, an empty value comes from an unset variable, and must not select a default. */
+/* An empty value clears these, or switches off a default from the environment. For any other flag, it comes from an unset
+ * variable. */
 static bool may_be_empty(enum args_flag id)
 {
-    return args_list_contains(ARGS_LIST(ARGS_DESCRIPTION, ARGS_DISPLAY_NAME, ARGS_MAX_TOKEN_TTL,
-                                        ARGS_MESSAGE, ARGS_POINTER, ARGS_SELECTOR, ARGS_START_AFTER,
-                                        ARGS_TAGS, ARGS_TOKEN),
+    return args_list_contains(ARGS_LIST(ARGS_CA, ARGS_CERT, ARGS_KEY, ARGS_DESCRIPTION,
+                                        ARGS_DISPLAY_NAME, ARGS_MAX_TOKEN_TTL, ARGS_MESSAGE,
+                                        ARGS_POINTER, ARGS_SELECTOR, ARGS_START_AFTER, ARGS_TAGS,
+                                        ARGS_TOKEN),
                               id);
 }
 

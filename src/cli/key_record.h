@@ -7,6 +7,7 @@
 
 #include "base/buf.h"
 #include "base/limits.h"
+#include "base/text/json_read.h"
 
 struct key_record {
     struct rk_bytes key;
@@ -32,6 +33,9 @@ static inline bool key_is_outside_folder(struct rk_bytes name, struct rk_bytes k
     return name.size > 0 && name.data[name.size - 1] != '/' && key.size > name.size &&
            rk_bytes_has_prefix(key, name) && key.data[name.size] != '/';
 }
+
+/* Reads the TTL of an entry, which is 0 if it is missing or empty. Returns false if it is not a duration. */
+bool key_ttl_read(const struct rk_json_value *value, uint64_t *ret_ms);
 
 struct key_decoder {
     struct rk_buf text;

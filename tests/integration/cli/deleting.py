@@ -50,7 +50,7 @@ def test_empty_names_and_addresses_are_errors():
                       ["schema", "delete", ""], ["service", "deregister", ""], ["kv", "import", ""],
                       ["acl", "token", "delete", ""], ["lock", "", "--", "true"],
                       ["app", "watch", "", "--", "true"], ["service", "register", "web", "--address", ""],
-                      *(["kv", "put", "a", "2", flag, ""] for flag in ("--addr", "--token-file", "--ca"))):
+                      *(["kv", "put", "a", "2", flag, ""] for flag in ("--addr", "--token-file"))):
             run(*words, status=2, says=" is empty")
         done = subprocess.run(["raftkv", "kv", "put", "a", "2"], env=os.environ | {"RAFTKV_ADDR": ""},
                               capture_output=True, text=True)
@@ -206,7 +206,8 @@ def test_rename_exposes_no_secret():
 def test_forget_of_a_secret_erases_its_earlier_names():
     with node_with({"first": "hunter2", "plain": "1", "bystander": "2", "other": "3"}):
         run("secret", "add", "vault/", "--yes")
-        for old, new in (("first", "se cond"), ("se cond", "vault/a"), ("plain", "moved"), ("other", "vault/b")):
+        for old, new in (("first", "se cond"), ("se cond", "vault/a"), ("plain", "moved"),
+                         ("other", "vault/b")):
             run("kv", "rename", old, new)
         run("kv", "forget", "vault/a", status=1, says="--yes")
         check(api("GET", "kv/vault/a?history") and api("GET", "kv/first?history"), "erased without consent")
