@@ -30,7 +30,7 @@ FIXED = {"GET /v1/history/config": "operator:read", "PUT /v1/history/config": "o
 MARKS = {"key": "the-key", "session": "the-session", "service": "the-tag", "event": "the-event",
          "query": "the-query", "node": r'node-note|127\.0\.0\.9|"Coord":\{|\[\{"Name":"n1","Addr"'}
 NOBODY = "99999999-9999-4999-8999-999999999999"
-SERVICE = {"ID": "web", "Name": "web", "Service": "web", "Tags": ["the-tag"]}
+SERVICE = {"ID": "web", "Tags": ["the-tag"]}
 CHECK = {"ID": "beat", "Name": "beat", "ServiceID": "web", "TTL": "1h", "Status": "passing"}
 QUERY = {"Name": "the-query", "Service": {"Service": "web"}}
 BODIES = {
@@ -41,10 +41,10 @@ BODIES = {
     "apps/report/": {"Instance": "web"},
     "history/config": {"Enabled": True},
     "txn": [{"KV": {"Verb": "set", "Key": "the-key"}}],
-    "agent/service/register": SERVICE,
+    "agent/service/register": {**SERVICE, "Name": "web"},
     "agent/check/register": CHECK,
     "agent/check/update/": {"Status": "passing"},
-    "catalog/register": {"Node": "box", "Address": "127.0.0.9", "Service": SERVICE},
+    "catalog/register": {"Node": "box", "Address": "127.0.0.9", "Service": {**SERVICE, "Service": "web"}},
     "catalog/deregister": {"Node": "box", "ServiceID": "web"},
     "coordinate/update": {"Node": "box", "Coord": {"Vec": [0] * 8}},
     "query": {**QUERY, "Name": "another"},
@@ -52,9 +52,18 @@ BODIES = {
 }
 
 
+def query_of(method, path):
+    """A write refuses the parameters that it does not take."""
+    if method == "GET":
+        return "node=box&since=0&enable=true&to=1"
+    takers = {"node=box": "agent/(service|check|maintenance)|apps/report", "enable=true": "maintenance",
+              "to=1": "history/revert"}
+    return "&".join(["dc=dc1", *(query for query, paths in takers.items() if re.search(paths, path))])
+
+
 def register():
     for path in "catalog/register", "agent/check/register", "coordinate/update":
-        done(ROOT, "PUT", f"{path}?node=box", BODIES[path])
+        done(ROOT, "PUT", f"{path}?{query_of('PUT', path)}", BODIES[path])
 
 
 def furnish():
@@ -119,7 +128,7 @@ def verdict(answer, scope, resource):
 
 def faults_of(rests, method, path, rest, scope, resource, level):
     name = "unused/" if path.endswith("secret-prefix/") else rests.get(rest, NOBODY)
-    target = f"{path}{name}?node=box&since=0&enable=true&to=1"
+    target = f"{path}{name}?{query_of(method, path)}"
     body = None if method == "GET" else BODIES.get(path[len("/v1/"):])
     route, row = f"{method} {path}", []
     if "deregister" in path:

@@ -96,7 +96,8 @@ def delete_takes_a_key_or_a_prefix() -> None:
     store(*[(key, "v") for key in ("de", "del", "del/", "del/a", "del/b/c", "delta")])
     assert predicted("delete", "de").endswith(" 1 to delete.\n")
     assert predicted("delete", "/del/b/", "--recurse").endswith(" 1 to delete.\n")
-    assert predicted("delete", "del", "--recurse", says="also matches delta").endswith(" 4 to delete.\n")
+    predicted("delete", "del", "--recurse", status=1, says="also matches delta")
+    assert predicted("delete", "del", "--prefix").endswith(" 4 to delete.\n")
     assert predicted("delete", "del/", "--recurse") == "No changes.\n"
 
 
