@@ -113,10 +113,12 @@ def import_shows_only_differences() -> None:
     predicted("import", stdin="[1]", status=2)
 
 
-def export_drops_the_ttl() -> None:
+def import_restores_the_ttl() -> None:
     run("kv", "put", "expiring", "1", "--ttl", "1h")
-    predicted("import", stdin=run("kv", "export", "expiring").stdout)
-    assert "TTL" not in entries()["expiring"]
+    exported = run("kv", "export", "expiring").stdout
+    run("kv", "put", "expiring", "1")
+    assert "gives the following key a TTL" in predicted("import", stdin=exported)
+    assert "TTL" in entries()["expiring"]
 
 
 def schemas_fail_the_dry_run() -> None:
@@ -161,7 +163,7 @@ def secrets_stay_hidden() -> None:
     run("app", "set", "bank", "--layer", "vault/db.yaml")
     for words in (("put", "vault/db.yaml", "password: hunter2\n"), ("put", "vault/new", "hunter2"),
                   ("import",), ("patch", "vault/db.yaml", "password=hunter2"),
-                  ("delete", "vault/db.yaml"), ("delete", "", "--recurse")):
+                  ("delete", "vault/db.yaml", "--no-strict"), ("delete", "--all", "--no-strict")):
         stdin = file_of(("a", "1"), ("vault/db.yaml", "password: hunter2"))
         for flags in ((), ("--json", "--show-values"), ("--show-secrets",)):
             done = run("kv", *words, "--dry-run", *flags, stdin=stdin)
@@ -219,7 +221,7 @@ def impossible_patch_fails_the_dry_run() -> None:
 
 
 for case in (put_shows_value_flags_and_ttl, limits_fail_the_dry_run, conditions_are_evaluated,
-             delete_takes_a_key_or_a_prefix, import_shows_only_differences, export_drops_the_ttl,
+             delete_takes_a_key_or_a_prefix, import_shows_only_differences, import_restores_the_ttl,
              schemas_fail_the_dry_run, apps_are_previewed, secrets_stay_hidden,
              dry_run_needs_read_permission_only, patch_changes_only_its_settings,
              impossible_patch_fails_the_dry_run):
