@@ -118,12 +118,13 @@ def test_hanging_callback_does_not_fail_the_next_change(world: World) -> None:
         it.put("b")
     with contextlib.ExitStack() as calls:
         for it in subjects:
-            calls.enter_context(open(it.directory / "slow", "w"))  # waits until the canary is in its callback
+            calls.enter_context(open(it.directory / "slow", "w"))  # waits for the canary's callback
             (it.directory / "slow").unlink()
             it.put("c")
         for it in subjects:
             it.expect(it.rollout, "succeeded", 90)
-            it.expect(lambda: sorted(it.state().split("; ")), ["critical 1, error 2", "passing 3", "passing 3"])
+            it.expect(lambda: sorted(it.state().split("; ")),
+                      ["critical 1, error 2", "passing 3", "passing 3"])
     for it in subjects:
         it.expect(it.state, "passing 3; passing 3; passing 3")
 
