@@ -5,7 +5,6 @@
 
 #include "base/text/json_read.h"
 #include "base/text/parse.h"
-#include "cli/kv/kv_file.h"
 
 bool key_folder_prefix(const char *typed, char ret[static RK_KEY_SIZE_MAX + 1])
 {
@@ -44,6 +43,24 @@ static bool number_read(const struct rk_json_value *value, uint64_t *ret)
     return value->kind == RK_JSON_NULL || rk_json_read_u64(value, ret) == RK_OK;
 }
 
+bool key_ttl_read(const struct rk_json_value *value, uint64_t *ret_ms)
+{
+    enum { TTL_SIZE_MAX = 64, NS_PER_MS = 1000 * 1000 };
+    struct rk_buf text;
+    int64_t ttl_ns = 0;
+
+    rk_buf_init(&text, TTL_SIZE_MAX);
+    bool is_valid = value->kind == RK_JSON_NULL || rk_json_read_text(value, &text) == RK_OK;
+    if (is_valid && text.size > 0) {
+        rk_buf_append_byte(&text, '\0');
+        is_valid = !text.overflowed && strlen((const char *)text.data) + 1 == text.size &&
+                   rk_parse_duration((const char *)text.data, &ttl_ns) == RK_OK && ttl_ns >= 0;
+    }
+    rk_buf_done(&text);
+    *ret_ms = ((uint64_t)ttl_ns + NS_PER_MS - 1) / NS_PER_MS;
+    return is_valid;
+}
+
 bool key_decode(struct key_decoder *decoder, struct rk_bytes element, struct key_record *ret)
 {
     enum { KEY, VALUE, FLAGS, MODIFY_INDEX, SESSION, KEY_BYTES, TTL, COUNT };
@@ -71,6 +88,6 @@ bool key_decode(struct key_decoder *decoder, struct rk_bytes element, struct key
                                .has_ttl = members[TTL].kind == RK_JSON_TEXT,
                                .is_locked = members[SESSION].kind == RK_JSON_TEXT &&
                                             members[SESSION].text.size > sizeof("\"\"") - 1};
-    return number_read(&members[FLAGS], &ret->flags) && kv_ttl_read(&members[TTL], &ret->ttl_ms) &&
+    return number_read(&members[FLAGS], &ret->flags) && key_ttl_read(&members[TTL], &ret->ttl_ms) &&
            number_read(&members[MODIFY_INDEX], &ret->modify_index);
 }

@@ -6,6 +6,7 @@
 #include "base/limits.h"
 #include "base/text/json_usage.h"
 #include "base/text/parse.h"
+#include "cli/key_record.h"
 #include "statemachine/command.h"
 
 enum {
@@ -158,28 +159,10 @@ static enum rk_status value_take(struct kv_file *file, const struct rk_json_valu
     return RK_OK;
 }
 
-bool kv_ttl_read(const struct rk_json_value *value, uint64_t *ret_ms)
-{
-    enum { TTL_SIZE_MAX = 64, NS_PER_MS = 1000 * 1000 };
-    struct rk_buf text;
-    int64_t ttl_ns = 0;
-
-    rk_buf_init(&text, TTL_SIZE_MAX);
-    bool is_valid = value->kind == RK_JSON_NULL || rk_json_read_text(value, &text) == RK_OK;
-    if (is_valid && text.size > 0) {
-        rk_buf_append_byte(&text, '\0');
-        is_valid = !text.overflowed && strlen((const char *)text.data) + 1 == text.size &&
-                   rk_parse_duration((const char *)text.data, &ttl_ns) == RK_OK && ttl_ns >= 0;
-    }
-    rk_buf_done(&text);
-    *ret_ms = ((uint64_t)ttl_ns + NS_PER_MS - 1) / NS_PER_MS;
-    return is_valid;
-}
-
 static enum rk_status ttl_take(struct kv_file *file, const struct rk_json_value *value,
                                struct kv_file_entry *ret)
 {
-    if (!kv_ttl_read(value, &ret->ttl_ms) || ret->ttl_ms > SM_KEY_TTL_MS_MAX) {
+    if (!key_ttl_read(value, &ret->ttl_ms) || ret->ttl_ms > SM_KEY_TTL_MS_MAX) {
         return fault(file, value->text.data, "ttl",
                      "is not a duration such as \"30s\", of at most ten years");
     }

@@ -51,9 +51,6 @@ void kv_file_done(struct kv_file *file);
 RK_MUST_USE enum rk_status kv_file_next(struct kv_file *file, struct kv_file_entry *ret,
                                         bool *ret_has);
 
-/* Reads the TTL of an entry or of a listed key. It is 0 if it is missing or empty. Returns false if it is not a duration. */
-bool kv_ttl_read(const struct rk_json_value *value, uint64_t *ret_ms);
-
 /* A place between two entries, from which they can be read again. */
 struct kv_file_position {
     struct rk_json_walk walk;
