@@ -175,7 +175,6 @@ def test_change_that_breaks_an_app_needs_no_strict() -> None:
     wait_for_app({"host": "db1", "pool": 5})
     run(*undo, "--yes")
     assert "--no-strict" in undo and "app/prod.yaml" not in live()
-    run("app", "delete", "shop", "--yes")
 
 
 def test_revert_route_needs_the_same_confirmation() -> None:
@@ -192,7 +191,6 @@ def test_revert_route_needs_the_same_confirmation() -> None:
         assert b"would break" in api("PUT", path, body, statuses=(422,)) and "app/prod.yaml" in live()
         api("PUT", path + "&strict=false", body)
         assert "app/prod.yaml" not in live()
-    run("app", "delete", "shop", "--yes")
 
 
 def test_batches_may_pass_through_a_state_that_breaks_an_app() -> None:
@@ -207,7 +205,6 @@ def test_batches_may_pass_through_a_state_that_breaks_an_app() -> None:
     write({"layer/only": "1"})
     sync("--delete", "--batches")
     wait_for_app({"only": "1"})
-    run("app", "delete", "shop", "--yes")
 
 
 def test_revert_refuses_to_undo_only_the_last_batch() -> None:
@@ -336,6 +333,7 @@ def test_import_skips_held_locks() -> None:
 def from_scratch(case: Callable[[], None]) -> Callable[[], None]:
     @functools.wraps(case)
     def wrapped() -> None:
+        api("DELETE", "apps/definition/shop")
         api("DELETE", "kv/?recurse&all")
         api("DELETE", "history/kv/?recurse")
         os.makedirs(START / case.__name__)
