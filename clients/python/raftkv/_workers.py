@@ -149,7 +149,7 @@ class Workers:
         return worst.health, worst.output
 
     def reported_rejection(self) -> dict[str, str]:
-        """A call that still hangs is charged to its own version, and not to the later one that waits for it."""
+        """A call that hangs is charged to its own version, and not to a later one that waits for it."""
         wanted = [it.id for it in (self.trial, self.applied) if it]
         for worker in self._late():
             if self.applied and not self.rejection and worker.applying not in wanted:

@@ -1,4 +1,5 @@
 /* Defining and deleting apps, and the limits of definitions. */
+#include "statemachine/apps/apps.h"
 #include "unit/api/apps/app_steps.h"
 
 #define ONE_LAYER      "`Layers`:[{`Name`:`base.yaml`}]"
