@@ -77,7 +77,7 @@ must acl policy create app app.hcl --description 'the shop'
 must acl token create --policy app --expires-in 1h >app.token
 must kv put app/a b --token-file app.token
 must kv put other b
-says 0 'may not read are omitted' kv export --token-file app.token
+says 3 'may not read are omitted' kv export --token-file app.token
 says 1 'no token was sent' kv export --token=
 says 1 'no token was sent' env app --once --token= -- true
 says 1 'key:write.*use another token' kv put a b --token-file app.token
