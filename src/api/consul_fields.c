@@ -11,6 +11,7 @@
 
 #define AGENT_SERVICE "/v1/agent/service/register"
 #define CATALOG       "/v1/catalog/register", "/v1/txn"
+#define GRANTEES      "/v1/acl/token", "/v1/acl/token/", "/v1/acl/role", "/v1/acl/role/"
 #define SIDECAR       "SidecarService", "sidecar_service"
 
 static const struct row {
@@ -48,6 +49,11 @@ static const struct row {
     {LIST("/v1/session/create", "/v1/query"), LIST(""), LIST("ID"), false},
     {LIST("/v1/acl/token", "/v1/acl/token/"), LIST(""), LIST("Name", "Type", "AuthMethodNamespace"),
      false},
+    /* A link may be the whole policy or role. */
+    {LIST(GRANTEES), LIST("Policies", "Roles"),
+     LIST("Description", "Rules", "Datacenters", "Policies", "ServiceIdentities", "NodeIdentities",
+          "TemplatedPolicies"),
+     true},
 };
 
 static bool has_route(const char *const *list, const char *path)
