@@ -8,12 +8,10 @@
 #include "api/browser.h"
 #include "api/cached.h"
 #include "api/conditions.h"
-#include "api/duration_hints.h"
 #include "api/error.h"
 #include "api/head.h"
 #include "api/idempotency_key.h"
 #include "api/input.h"
-#include "api/input_hints.h"
 #include "api/methods.h"
 #include "api/paging.h"
 #include "api/read_options.h"
@@ -162,12 +160,6 @@ static bool browser_check(const struct api_call *call, struct http_response *res
     return refusal == NULL;
 }
 
-/* Only the handler can tell, as for a transaction. */
-static bool may_read_or_write(const struct api_route *route)
-{
-    return route->method != HTTP_GET && route->finish_read != NULL;
-}
-
 static enum api_action handler_begin(struct api_call *call, const struct node_view *node,
                                      struct http_response *response)
 {
@@ -179,20 +171,9 @@ static enum api_action handler_begin(struct api_call *call, const struct node_vi
     const enum api_action action =
         route->begin == NULL ? API_READ : route->begin(call, node, response);
     call->body_usage = NULL;
-    /* A handler that rejects a request stops parsing, so valid fields would look unused. */
     const bool is_stopped =
         call->wants_refresh || (call->access != NULL && call->access->why.size > 0);
-    const bool is_write = action != API_READ && route->method != HTTP_GET;
-    const bool has_body =
-        usage.marks != NULL || (call->request->body.size > 0 && !route->has_raw_body);
-    bool is_good = true;
-    if (!is_stopped && (action != API_RESPOND || response->status == 200)) {
-        is_good = (!may_read_or_write(route) || input_check_head(call, is_write, response)) &&
-                  (!has_body || input_check_body(call, &usage, is_write, response));
-    } else if (!is_stopped && usage.marks != NULL) {
-        duration_hints_explain(&usage.root, response);
-        input_hints_explain_rejection(route, &usage, response);
-    }
+    const bool is_good = is_stopped || input_check_after(call, &usage, action, response);
     if (usage.marks != NULL) {
         rk_json_usage_done(&usage);
     }
@@ -208,9 +189,7 @@ static enum api_action route_begin(struct api_call *call, const struct node_view
     if (!is_admitted(call, node, response) || !browser_check(call, response) ||
         !idempotency_key_take(call, node, response) || !parameters_are_good(call, response) ||
         !conditions_check_head(call, response) || !filter_check(call, response) ||
-        !attribution_message_take(call, response) ||
-        !(may_read_or_write(route) ||
-          input_check_head(call, route->method != HTTP_GET, response))) {
+        !attribution_message_take(call, response) || !input_check_before(call, response)) {
         return API_RESPOND;
     }
     if (route->finish_read != NULL) {

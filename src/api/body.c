@@ -7,6 +7,7 @@
 #include "api/answer.h"
 #include "api/record_json.h"
 #include "base/text/json_usage.h"
+#include "base/text/slice.h"
 
 void body_append_fault(const struct rk_json_fault *fault, struct rk_buf *text)
 {
@@ -48,4 +49,10 @@ bool body_has_type(const struct http_request *request, const char *type)
 
     return header != NULL && strcspn(header, "; \t") == size &&
            strncasecmp(header, type, size) == 0;
+}
+
+bool body_may_be_joined(const struct http_request *request)
+{
+    return body_has_type(request, BODY_FORM_TYPE) && !text_has_byte(request->body, '\n') &&
+           !text_has_byte(request->body, '\r');
 }

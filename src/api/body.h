@@ -28,4 +28,7 @@ void body_append_fault(const struct rk_json_fault *fault, struct rk_buf *text);
 /* Whether the request's Content-Type is `type`, in any case and with any parameters. */
 bool body_has_type(const struct http_request *request, const char *type);
 
+/* Whether the body has curl's default content type and no line break, as after `curl -d @FILE`. */
+bool body_may_be_joined(const struct http_request *request);
+
 #endif

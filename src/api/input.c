@@ -13,6 +13,7 @@
 #include "base/ascii.h"
 #include "base/net/http_status.h"
 #include "base/net/local_proxy.h"
+#include "base/text/parse.h"
 
 #define ONLY_DEFAULT "is not supported: only \"default\" exists"
 
@@ -74,6 +75,7 @@ static const struct option {
     {"consistent", "false", NULL},
     {"wan", "false", NULL},
     {"prune", "false", NULL},
+    {"raw", "false", NULL}, /* scripts read and write a key with one URL */
 };
 
 static const struct option *option_find(const char *name)
@@ -176,7 +178,7 @@ static bool check_value(struct api_call *call, enum api_parameter parameter,
     if (first != field && !is_list && strcmp(first->value, field->value) != 0) {
         fault = "is repeated with another value, but only one can apply";
     } else if (refuses && parameter == API_PARAMETER_recurse &&
-               parameter_flag_word(field->value) == FLAG_WORD_OTHER) {
+               rk_parse_flag_word(field->value) == RK_FLAG_OTHER) {
         fault = "takes true or false, and the prefix belongs in the path";
     }
     return fault == NULL || complain(call, refuses && option_find(field->name) == NULL, "parameter",
@@ -206,7 +208,7 @@ static bool may_have_scope_header(const struct http_request *request)
     return false;
 }
 
-bool input_check_head(struct api_call *call, bool is_write, struct http_response *response)
+static bool check_head(struct api_call *call, bool is_write, struct http_response *response)
 {
     const bool has_scope = may_have_scope_header(call->request);
 
@@ -226,6 +228,18 @@ bool input_check_head(struct api_call *call, bool is_write, struct http_response
     return is_good &&
            (!has_scope || (check_scope_header(call, "X-Consul-Namespace", refuses, response) &&
                            check_scope_header(call, "X-Consul-Partition", refuses, response)));
+}
+
+/* Only the handler can tell, as for a transaction. */
+static bool may_read_or_write(const struct api_route *route)
+{
+    return route->method != HTTP_GET && route->finish_read != NULL;
+}
+
+bool input_check_before(struct api_call *call, struct http_response *response)
+{
+    return may_read_or_write(call->route) ||
+           check_head(call, call->route->method != HTTP_GET, response);
 }
 
 /* --- the body --- */
@@ -260,8 +274,8 @@ static bool check_field(void *context, const struct rk_json_unused *field)
     return !check->is_refused;
 }
 
-bool input_check_body(struct api_call *call, struct rk_json_usage *usage, bool is_write,
-                      struct http_response *response)
+static bool check_body(struct api_call *call, const struct rk_json_usage *usage, bool is_write,
+                       struct http_response *response)
 {
     struct body_check check = {.call = call, .response = response, .is_write = is_write};
 
@@ -271,7 +285,7 @@ bool input_check_body(struct api_call *call, struct rk_json_usage *usage, bool i
         return !check.is_refused;
     }
     /* Some clients send an empty JSON value with every write. */
-    if (rk_json_text_is_zero(call->request->body)) {
+    if (call->route->has_raw_body || rk_json_text_is_zero(call->request->body)) {
         return true;
     }
     if (!is_strict(call, is_write)) {
@@ -283,4 +297,21 @@ bool input_check_body(struct api_call *call, struct rk_json_usage *usage, bool i
                   route_method_name(call->route->method), call->route->path);
     input_hints_list_parameters(call->route, &response->body);
     return false;
+}
+
+bool input_check_after(struct api_call *call, const struct rk_json_usage *usage,
+                       enum api_action action, struct http_response *response)
+{
+    const bool is_write = action != API_READ && call->route->method != HTTP_GET;
+
+    /* A handler that rejects a request stops parsing, so valid fields would look unused. */
+    if (action == API_RESPOND && response->status != HTTP_STATUS_OK) {
+        if (usage->marks != NULL) {
+            duration_hints_explain(&usage->root, response);
+            input_hints_explain_rejection(call->route, usage, response);
+        }
+        return true;
+    }
+    return (!may_read_or_write(call->route) || check_head(call, is_write, response)) &&
+           (call->request->body.size == 0 || check_body(call, usage, is_write, response));
 }

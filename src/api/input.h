@@ -19,14 +19,10 @@
 #include "api/api.h"
 #include "base/text/json_usage.h"
 
-/* These return false, with a 400 response, if the request is refused. `is_write` is false if it only reads. */
-bool input_check_head(struct api_call *call, bool is_write, struct http_response *response);
-
-/* Call this after the route's `begin` function has accepted the request. */
-bool input_check_body(struct api_call *call, struct rk_json_usage *usage, bool is_write,
-                      struct http_response *response);
-
-/* Whether `name` is a FLAG or SWITCH of any route, and `value` turns it off. */
-bool parameter_is_turned_off(const char *name, const char *value);
+/* Call these before and after the route's `begin` function, which has returned `action`. They return false, with a 400 response,
+ * if the request is refused. If the handler has rejected the request, the second one adds hints to its error. */
+bool input_check_before(struct api_call *call, struct http_response *response);
+bool input_check_after(struct api_call *call, const struct rk_json_usage *usage,
+                       enum api_action action, struct http_response *response);
 
 #endif

@@ -2,7 +2,7 @@
 
 #include <stdio.h>
 
-#include "api/schema/line_breaks.h"
+#include "api/body.h"
 #include "api/warning.h"
 #include "apps/write_check.h"
 #include "base/equal.h"
@@ -110,7 +110,7 @@ void key_format_warn(struct api_call *call, struct rk_bytes key, struct rk_bytes
     struct schema_violation violation;
     char warning[WARNINGS_SIZE_MAX];
 
-    if (format != SETTINGS_NONE && !line_breaks_may_be_lost(call) &&
+    if (format != SETTINGS_NONE && !body_may_be_joined(call->request) &&
         !key_format_is_valid(text, format, &violation)) {
         (void)snprintf(warning, sizeof(warning),
                        "the value cannot be read as %s: see line %u, column %u",

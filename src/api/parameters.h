@@ -194,10 +194,6 @@ bool parameter_is_false_flag(enum api_parameter parameter, const char *value);
 /* Whether `name` is a FLAG or SWITCH of any route, and `value` turns it off. */
 bool parameter_is_turned_off(const char *name, const char *value);
 
-/* Classifies the value of a flag such as ?recurse, ignoring case. An empty value means yes. */
-enum flag_word { FLAG_WORD_YES, FLAG_WORD_NO, FLAG_WORD_OTHER };
-enum flag_word parameter_flag_word(const char *value);
-
 /* Returns the name used in query strings. */
 const char *parameter_name(enum api_parameter parameter);
 

@@ -199,7 +199,7 @@ def test_stream_hides_events_and_ends_with_its_rights():
         stream = send(token, "GET", "watch/w/").getresponse()
         read_until(stream, "event: start")
         for method, key in ("PUT", "shut"), ("DELETE", "shut?recurse"), ("PUT", "open"):
-            done(ROOT, method, f"kv/w/{key}", token.accessor)
+            done(ROOT, method, f"kv/w/{key}", token.accessor if method == "PUT" else None)
         assert "shut" not in read_until(stream, "w/open")
         end(token)
         assert reason in stream.read().decode()

@@ -7,18 +7,13 @@
 #include "api/key_format.h"
 #include "api/request.h"
 #include "api/router.h"
-#include "base/text/slice.h"
 #include "schema/text.h"
 
-bool line_breaks_may_be_lost(const struct api_call *call)
+static bool is_put_of_a_value(const struct api_call *call)
 {
-    const struct http_request *request = call->request;
-
-    return request->method == HTTP_PUT && call->parameters.rename.size == 0 &&
+    return call->request->method == HTTP_PUT && call->parameters.rename.size == 0 &&
            (strcmp(call->route->path, "/v1/kv/") == 0 ||
-            strcmp(call->route->path, "/v1/locks/") == 0) &&
-           body_has_type(request, BODY_FORM_TYPE) && !text_has_byte(request->body, '\n') &&
-           !text_has_byte(request->body, '\r');
+            strcmp(call->route->path, "/v1/locks/") == 0);
 }
 
 static struct rk_bytes without_indent(struct rk_bytes text)
@@ -80,7 +75,8 @@ enum line_breaks_verdict line_breaks_judge(const struct api_call *call,
     const struct rk_bytes body = call->request->body;
     const bool is_lock = call->parameters.acquire != NULL || call->parameters.release != NULL;
 
-    if ((is_lock && body.size == 0) || !line_breaks_may_be_lost(call)) {
+    if ((is_lock && body.size == 0) || !is_put_of_a_value(call) ||
+        !body_may_be_joined(call->request)) {
         return LINE_BREAKS_KEPT;
     }
     const enum settings_format format =

@@ -7,9 +7,6 @@
 #include "api/api.h"
 #include "schema/document.h"
 
-/* Whether the request is a PUT of one key, with curl's default content type and a value without line breaks. */
-bool line_breaks_may_be_lost(const struct api_call *call);
-
 enum line_breaks_verdict {
     LINE_BREAKS_KEPT,
     LINE_BREAKS_KEPT_IF_CURRENT, /* the verdict rests on the stored value, which call->root may lack */

@@ -2,6 +2,9 @@
 
 #include <stddef.h>
 #include <string.h>
+#include <strings.h>
+
+#include "base/array.h"
 
 enum { FRACTION_DIGITS_MAX = 18 };
 
@@ -310,4 +313,23 @@ void rk_percent_encode(struct rk_bytes bytes, const char *plain, struct rk_buf *
             rk_buf_append(buf, escape, sizeof(escape));
         }
     }
+}
+
+enum rk_flag_word rk_parse_flag_word(const char *value)
+{
+    static const char *const yes[] = {"", "1", "t", "true", "y", "yes", "on"};
+    static const char *const no[] = {"0",   "f",    "false", "n",        "no",
+                                     "off", "none", "null",  "undefined"};
+
+    for (size_t i = 0; i < RK_COUNT_OF(yes); i++) {
+        if (strcasecmp(value, yes[i]) == 0) {
+            return RK_FLAG_YES;
+        }
+    }
+    for (size_t i = 0; i < RK_COUNT_OF(no); i++) {
+        if (strcasecmp(value, no[i]) == 0) {
+            return RK_FLAG_NO;
+        }
+    }
+    return RK_FLAG_OTHER;
 }

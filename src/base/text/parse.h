@@ -36,6 +36,10 @@ RK_MUST_USE enum rk_status rk_percent_decode(struct rk_bytes text, bool plus_is_
 /* Appends `bytes` with %XX for all but letters, digits, - . _ ~ and the bytes of `plain`. */
 void rk_percent_encode(struct rk_bytes bytes, const char *plain, struct rk_buf *buf);
 
+/* Classifies the value of a query flag such as ?recurse, ignoring case. An empty value means yes. */
+enum rk_flag_word { RK_FLAG_YES, RK_FLAG_NO, RK_FLAG_OTHER };
+enum rk_flag_word rk_parse_flag_word(const char *value);
+
 /* Appends standard padded base64. */
 void rk_base64_encode(struct rk_bytes bytes, struct rk_buf *buf);
 /* Appends the decoded bytes; padding required, line breaks allowed. Errors: RK_INVALID,

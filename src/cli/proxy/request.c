@@ -113,9 +113,9 @@ static void query_read(struct proxy_request *request)
         } else if (query_is(&query, "max_stale")) {
             request->age_max_ms = rk_min_u64(request->age_max_ms, duration_ms(query.value, 0));
         } else if (query_is(&query, "consistent") || query_is(&query, "leader")) {
-            request->is_lookup = false;
+            request->is_lookup &= rk_parse_flag_word(query.value) == RK_FLAG_NO;
         } else if (query_is(&query, "stale") || query_is(&query, "cached")) {
-            request->allows_stale = true;
+            request->allows_stale |= rk_parse_flag_word(query.value) != RK_FLAG_NO;
         } else if (request->is_lookup && query.raw.size > 0) {
             rk_buf_printf(&request->key, "&%.*s", (int)query.raw.size,
                           (const char *)query.raw.data);

@@ -83,7 +83,7 @@ rm -r "$WORK/d1"
 cluster_new 1 --acl auto
 cluster_start
 monitor early ""
-http PUT "$(url 1)/v1/snapshot?insecure-peers" --data-binary "@$WORK/backup"
+http PUT "$(url 1)/v1/snapshot" --data-binary "@$WORK/backup"
 expect_status 200
 ends_with early 'ACLs are enforced'
 finish

@@ -134,6 +134,7 @@ END_TEST
 
 static const struct request accepted[] = {
     {"PUT", "/v1/kv/k?dry-run=false&recurse=0&index=0&&", "v", NULL},
+    {"PUT", "/v1/kv/k?raw", "v", NULL},
     {"DELETE", "/v1/kv/k?filter=&separator=", "{`ns`:null}\n", NULL},
     {"PUT", "/v1/kv/k?cas=2&cas=2&token=a&token=b", "v", NULL},
     {"PUT", SERVICE, "{`Name`:`a`,`ExposedPort`:0,`New`:{`Deep`:[``]},`Port`:1,`port`:1}", NULL},
