@@ -142,6 +142,18 @@ static void nesting_warn(struct merge_patch *patch, const char *assignment,
     }
 }
 
+static const json_t *member_of(const json_t *object, struct rk_bytes name)
+{
+    struct rk_buf text;
+
+    rk_buf_init(&text, (size_t)name.size + 1);
+    rk_buf_append(&text, name.data, name.size);
+    rk_buf_append_byte(&text, '\0');
+    const json_t *member = json_object_get(object, (const char *)text.data);
+    rk_buf_done(&text);
+    return member;
+}
+
 /* Whether an app that has the key as a layer gets a boolean at this place from another layer. */
 static bool is_boolean_in_app(const struct cli *cli, struct rk_bytes key,
                               const struct setting_place *place)
@@ -157,7 +169,7 @@ static bool is_boolean_in_app(const struct cli *cli, struct rk_bytes key,
         app.is_paced = true;
         const json_t *value = call_send(&app) ? call_json(&app) : NULL;
         for (const struct setting_step *at = place->steps; at < place->steps + place->count; at++) {
-            value = json_object_getn(value, (const char *)at->name.data, at->name.size);
+            value = member_of(value, at->name);
         }
         is_boolean = json_is_boolean(value);
         call_done(&app);
