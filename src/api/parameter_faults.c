@@ -106,6 +106,12 @@ static const bool parameter_is_duration[API_PARAMETERS_COUNT] = {
 #undef API_ROW
 };
 
+static const bool parameter_is_boolean[API_PARAMETERS_COUNT] = {
+#define API_ROW(member, name, type) _Generic((API_MEMBER_##type){0}, bool : true, default : false),
+    API_PARAMETERS(API_ROW)
+#undef API_ROW
+};
+
 bool parameters_check(const struct api_call *call, parameter_set which,
                       struct http_response *response)
 {
@@ -120,6 +126,9 @@ bool parameters_check(const struct api_call *call, parameter_set which,
         answer_text(response, faults[first].status, faults[first].text);
     } else if (faults[first].say != NULL) {
         faults[first].say(call, value, response);
+    } else if (parameter_is_boolean[first]) {
+        answer_text_begin(response, 400);
+        rk_buf_printf(&response->body, "?%s takes true or false", parameter_name(first));
     } else {
         respond_out_of_range(first, value, response);
     }

@@ -290,6 +290,9 @@ static enum api_action delete_begin(struct api_call *call, const struct node_vie
         return conditions_refuse_all(call, response) ? prefix_delete_begin(call, response)
                                                      : API_RESPOND;
     }
+    if (call->parameters.all) {
+        return answer_text(response, 400, "?all only confirms a delete with ?recurse");
+    }
     if (command.delete.key.size == 0) {
         return answer_text(response, 400, key_missing);
     }

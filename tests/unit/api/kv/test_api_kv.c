@@ -151,6 +151,26 @@ START_TEST(case_17_delete_recurse_takes_the_prefix)
 }
 END_TEST
 
+START_TEST(all_does_not_stand_for_recurse)
+{
+    put("/v1/kv/db/", "");
+    put("/v1/kv/db/password", "2");
+    expect("DELETE", "/v1/kv/db/?all", "", 400, "?all only confirms a delete with ?recurse");
+    expect("GET", "/v1/kv/?keys", "", 200, "[\"db/\",\"db/password\"]");
+    expect("DELETE", "/v1/kv/db/?all=false", "", 200, "true");
+    expect("DELETE", "/v1/kv/?recurse&all", "", 200, "true");
+    expect("GET", "/v1/kv/?keys", "", 200, "[]");
+}
+END_TEST
+
+START_TEST(bad_confirmation_names_the_valid_values)
+{
+    expect("DELETE", "/v1/kv/db?strict=off", "", 400, "?strict takes true or false");
+    expect("PUT", "/v1/kv/db?rename=b&expose-secrets=yes", "", 400,
+           "?expose-secrets takes true or false");
+}
+END_TEST
+
 START_TEST(false_recurse_deletes_one_key)
 {
     static const char *const targets[] = {"/v1/kv/db?recurse=false", "/v1/kv/db?recurse=False",
@@ -569,6 +589,8 @@ TEST_SUITE(api_kv)
     tcase_add_test(tcase, case_15_delete_with_cas);
     tcase_add_test(tcase, case_16_delete_of_nothing_is_true);
     tcase_add_test(tcase, case_17_delete_recurse_takes_the_prefix);
+    tcase_add_test(tcase, all_does_not_stand_for_recurse);
+    tcase_add_test(tcase, bad_confirmation_names_the_valid_values);
     tcase_add_loop_test(tcase, false_recurse_deletes_one_key, 0, 4);
     tcase_add_loop_test(tcase, parameter_that_resembles_a_prefix_does_not_empty_the_store, 0, 7);
     tcase_add_loop_test(tcase, parameters_of_consul_clients_are_not_taken_for_a_prefix, 0, 4);
