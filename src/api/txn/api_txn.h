@@ -16,7 +16,6 @@ struct txn_op {
     struct rk_bytes verb;    /* as sent, but unescaped */
     struct rk_bytes session; /* as sent, but unescaped */
     const char *kind;        /* "Node", "Service" or "Check"; NULL for a key operation */
-    bool lacks_value;        /* it stores a value but has none, and has an unused field instead */
 };
 
 /* Walks the operations of a request's body. */
