@@ -1,5 +1,6 @@
 #include "apps/convert.h"
 
+#include "base/text/slice.h"
 #include "settings/spelling.h"
 
 struct document *convert_string(const struct schema *schema, const struct schema_path *path,
@@ -12,7 +13,7 @@ struct document *convert_string(const struct schema *schema, const struct schema
     if ((kinds & 1U << DOCUMENT_STRING) != 0) {
         return NULL;
     }
-    struct rk_bytes text = spelling_trim(string->text);
+    struct rk_bytes text = text_trim(string->text);
     const char *boolean = spelling_boolean(text);
     if (boolean != NULL) {
         text = rk_bytes_of(boolean);

@@ -7,6 +7,7 @@
 #include "base/net/http_status.h"
 #include "base/text/json_write.h"
 #include "base/text/rfc3339.h"
+#include "base/text/slice.h"
 #include "cli/backoff.h"
 #include "cli/classify.h"
 #include "cli/input.h"
@@ -55,7 +56,7 @@ static const char *jwt_read(struct rk_buf *text)
     if (!input_try_text(login.path, text)) {
         return status.st_size > JWT_SIZE_MAX ? "too large for a JWT" : strerror(errno);
     }
-    const struct rk_bytes jwt = input_trim(rk_buf_bytes(text));
+    const struct rk_bytes jwt = text_trim(rk_buf_bytes(text));
     return credentials_is_word(jwt) ? NULL : "expected a file with a JWT and nothing else";
 }
 
@@ -235,7 +236,7 @@ static bool log_in(const struct client_request *cause, enum urgency urgency,
     rk_buf_init(&text, JWT_SIZE_MAX);
     const char *fault = jwt_read(&text);
     if (fault == NULL) {
-        jwt_send(request, input_trim(rk_buf_bytes(&text)), response);
+        jwt_send(request, text_trim(rk_buf_bytes(&text)), response);
     } else {
         client_response_reset(response);
         response->node = "";

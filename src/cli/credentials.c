@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/text/slice.h"
 #include "cli/auto_login.h"
 #include "cli/defaults.h"
 #include "cli/input.h"
@@ -57,7 +58,7 @@ bool credentials_is_token(struct rk_bytes text)
 static bool token_take(const struct cli *cli, const char *source, struct rk_bytes text,
                        struct credentials *own)
 {
-    const struct rk_bytes token = input_trim(text);
+    const struct rk_bytes token = text_trim(text);
 
     if (!credentials_is_token(token)) {
         fprintf(cli->err, "raftkv: %s: %s; expected the SecretID of a token and nothing else\n",
@@ -189,7 +190,7 @@ bool credentials_reload(struct credentials *credentials)
     }
     rk_buf_init(&text, TOKEN_FILE_SIZE_MAX);
     const bool is_read = input_try_text(path, &text);
-    const struct rk_bytes token = input_trim(rk_buf_bytes(&text));
+    const struct rk_bytes token = text_trim(rk_buf_bytes(&text));
     const bool is_new = is_read && credentials_is_token(token) &&
                         (token.size != strlen(credentials->token) ||
                          memcmp(token.data, credentials->token, token.size) != 0);

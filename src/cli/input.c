@@ -96,15 +96,3 @@ bool input_try_text(const char *path, struct rk_buf *buf)
     text_normalize(buf);
     return status == RK_OK;
 }
-
-struct rk_bytes input_trim(struct rk_bytes text)
-{
-    while (text.size > 0 && text.data[text.size - 1] <= ' ') {
-        text.size--;
-    }
-    while (text.size > 0 && text.data[0] <= ' ') {
-        text.data++;
-        text.size--;
-    }
-    return text;
-}

@@ -22,9 +22,6 @@ RK_MUST_USE enum rk_status input_read_operand(const struct cli *cli, const char 
 RK_MUST_USE enum rk_status input_read_text(const struct cli *cli, const char *what,
                                            const char *path, struct rk_buf *buf);
 
-/* Strips leading and trailing whitespace. */
-struct rk_bytes input_trim(struct rk_bytes text);
-
 /* Reads a file as input_read_text() does, but does not validate it or report a failure. */
 bool input_try_text(const char *path, struct rk_buf *buf);
 

@@ -4,7 +4,6 @@
 
 #include "base/equal.h"
 #include "base/text/slice.h"
-#include "cli/input.h"
 
 /* Removes the first line from *rest, which is not empty, and returns it with its line break. */
 static struct rk_bytes line_take(struct rk_bytes *rest)
@@ -19,7 +18,7 @@ static struct rk_bytes line_take(struct rk_bytes *rest)
 
 static struct rk_bytes export_skip(struct rk_bytes line)
 {
-    const struct rk_bytes text = input_trim(line);
+    const struct rk_bytes text = text_trim(line);
     const uint32_t size = sizeof("export") - 1;
 
     return text.size > size && memcmp(text.data, "export", size) == 0 &&
@@ -33,10 +32,10 @@ static bool line_sets(struct rk_bytes line, const char *name, struct rk_bytes *r
     const uint8_t *equals = memchr(line.data, '=', line.size);
 
     if (equals == NULL ||
-        !rk_bytes_equal_text(input_trim(export_skip(text_between(line.data, equals))), name)) {
+        !rk_bytes_equal_text(text_trim(export_skip(text_between(line.data, equals))), name)) {
         return false;
     }
-    *ret_value = input_trim(text_between(equals + 1, line.data + line.size));
+    *ret_value = text_trim(text_between(equals + 1, line.data + line.size));
     return true;
 }
 
@@ -51,8 +50,7 @@ static struct rk_bytes value_unwrap(struct rk_bytes value)
     if (end == NULL) {
         return value;
     }
-    return is_quoted ? text_between(value.data + 1, end)
-                     : input_trim(text_between(value.data, end));
+    return is_quoted ? text_between(value.data + 1, end) : text_trim(text_between(value.data, end));
 }
 
 bool settings_text_get(struct rk_bytes text, const char *name, char *ret, size_t ret_size)

@@ -1,6 +1,7 @@
 #include "settings/spelling.h"
 
 #include "base/ascii.h"
+#include "base/text/slice.h"
 
 static bool is_letter(uint8_t byte)
 {
@@ -41,23 +42,12 @@ static bool is_word(struct rk_bytes text, const char *word)
     return is_equal;
 }
 
-struct rk_bytes spelling_trim(struct rk_bytes text)
-{
-    while (text.size > 0 && text.data[text.size - 1] <= ' ') {
-        text.size--;
-    }
-    while (text.size > 0 && text.data[0] <= ' ') {
-        text.data++;
-        text.size--;
-    }
-    return text;
-}
-
 const char *spelling_boolean(struct rk_bytes text)
 {
     static const char *const words[] = {"true", "false", "on", "off", "yes", "no"};
 
-    text = spelling_trim(text);
+    /* `echo` appends a line break, and .properties files keep trailing spaces. */
+    text = text_trim(text);
     for (size_t i = 0; i < sizeof(words) / sizeof(*words); i++) {
         if (is_word(text, words[i])) {
             return words[i % 2];

@@ -14,9 +14,6 @@ enum matching {
 struct rk_bytes spelling_normalize(struct arena *arena, struct rk_bytes text,
                                    enum matching matching);
 
-/* `echo` appends a line break, and .properties files keep trailing spaces. */
-struct rk_bytes spelling_trim(struct rk_bytes text);
-
 /* Returns "true" or "false" for true, false, on, off, yes and no in any case, and otherwise NULL. Trims the text. */
 const char *spelling_boolean(struct rk_bytes text);
 

@@ -26,4 +26,17 @@ static inline bool text_ends_with(struct rk_bytes text, const char *end)
     return text.size >= size && memcmp(text.data + text.size - size, end, size) == 0;
 }
 
+/* Strips leading and trailing whitespace and control characters. */
+static inline struct rk_bytes text_trim(struct rk_bytes text)
+{
+    while (text.size > 0 && text.data[text.size - 1] <= ' ') {
+        text.size--;
+    }
+    while (text.size > 0 && text.data[0] <= ' ') {
+        text.data++;
+        text.size--;
+    }
+    return text;
+}
+
 #endif

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/array.h"
+#include "base/text/slice.h"
 #include "cli/flags.h"
 #include "cli/input.h"
 #include "cli/reply.h"
@@ -31,7 +32,7 @@ static json_t *steps_parse(const char *text)
 
     do {
         const uint32_t size = (uint32_t)strcspn(text, ",");
-        const struct rk_bytes step = input_trim((struct rk_bytes){(const uint8_t *)text, size});
+        const struct rk_bytes step = text_trim((struct rk_bytes){(const uint8_t *)text, size});
         json_array_append_new(steps, json_stringn((const char *)step.data, step.size));
         text += size;
     } while (*text++ == ',');
@@ -150,7 +151,7 @@ void app_definition_add_layer(json_t *layers, const char *name, bool is_optional
 static void field_describe(const struct app_field *field, const json_t *value, struct rk_buf *out)
 {
     const struct rk_bytes text =
-        input_trim(rk_bytes_of(json_is_true(value) ? "true" : json_string_value(value)));
+        text_trim(rk_bytes_of(json_is_true(value) ? "true" : json_string_value(value)));
 
     if (text.size == 0 && json_array_size(value) == 0) {
         return;

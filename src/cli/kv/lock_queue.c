@@ -6,8 +6,8 @@
 #include "base/min.h"
 #include "base/net/http_status.h"
 #include "base/text/parse.h"
+#include "base/text/slice.h"
 #include "cli/classify.h"
-#include "cli/input.h"
 
 enum {
     QUEUE_MS = 60 * 1000, /* of one request, which is repeated after half of it */
@@ -61,7 +61,7 @@ static void request_send(struct lock_queue *queue, struct lock *lock, uint64_t u
 static bool has_body(const struct client_response *response, const char *text)
 {
     return response->status == HTTP_STATUS_OK &&
-           rk_bytes_compare(input_trim(rk_buf_bytes(&response->body)), rk_bytes_of(text)) == 0;
+           rk_bytes_compare(text_trim(rk_buf_bytes(&response->body)), rk_bytes_of(text)) == 0;
 }
 
 /* If the queue refuses the session, for example at max-state-size, a plain attempt may still get the lock. Otherwise

@@ -8,10 +8,10 @@
 #include "base/min.h"
 #include "base/net/http_status.h"
 #include "base/text/parse.h"
+#include "base/text/slice.h"
 #include "cli/advice.h"
 #include "cli/backoff.h"
 #include "cli/first_read.h"
-#include "cli/input.h"
 #include "cli/readable.h"
 #include "cli/url.h"
 
@@ -105,7 +105,7 @@ static bool ask_each(struct listing_watch *watch)
     rk_buf_init(&all, LISTING_SIZE_MAX);
     for (const char *name = watch->source.name; name != NULL; name = *next++) {
         const bool is_readable = ask(watch, name, 0);
-        const struct rk_bytes text = input_trim(listing_of(answer));
+        const struct rk_bytes text = text_trim(listing_of(answer));
         if (!is_readable || text.size < strlen("[]") || text.data[0] != '[') {
             rk_buf_done(&all);
             return is_readable;

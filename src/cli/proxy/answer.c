@@ -6,7 +6,7 @@
 #include "base/heap.h"
 #include "base/net/http_status.h"
 #include "base/text/parse.h"
-#include "cli/input.h"
+#include "base/text/slice.h"
 #include "cli/proxy/request.h"
 #include "cli/reply.h"
 
@@ -55,7 +55,7 @@ bool proxy_answer_add_header(struct proxy_answer *answer, struct rk_bytes line)
     if (colon != NULL) {
         const uint32_t name_size = (uint32_t)(colon - line.data);
         const struct rk_bytes value =
-            input_trim((struct rk_bytes){colon + 1, line.size - name_size - 1});
+            text_trim((struct rk_bytes){colon + 1, line.size - name_size - 1});
         rk_buf_printf(&answer->head, "%.*s%c%.*s%c", (int)name_size, (const char *)line.data, '\0',
                       (int)value.size, (const char *)value.data, '\0');
     }

@@ -6,7 +6,7 @@
 #include "base/clock.h"
 #include "base/heap.h"
 #include "base/net/http_status.h"
-#include "cli/input.h"
+#include "base/text/slice.h"
 #include "cli/lookup.h"
 #include "cli/transfer_tls.h"
 
@@ -154,7 +154,7 @@ static size_t on_header(char *data, size_t size, size_t count, void *context)
     long status = 0;
 
     curl_easy_getinfo(fetch->easy, CURLINFO_RESPONSE_CODE, &status);
-    if (input_trim(line).size == 0 && status >= HTTP_STATUS_OK) {
+    if (text_trim(line).size == 0 && status >= HTTP_STATUS_OK) {
         fetch->answer->status = (uint32_t)status;
         progress_report(fetch);
     }

@@ -1,5 +1,6 @@
 /* raftkv acl policy. `read` prints the rules in the form that `create` and `update` take. */
 
+#include "base/text/slice.h"
 #include "cli/input.h"
 #include "cli/output.h"
 #include "cli/security/acl_call.h"
@@ -15,7 +16,7 @@ static bool rules_set(const struct cli *cli, const char *path, json_t *policy)
 
     rk_buf_init(&rules, RULES_SIZE_MAX);
     const bool is_read = input_read_text(cli, cli->what, path + (path[0] == '@'), &rules) == RK_OK;
-    const bool has_rules = is_read && input_trim(rk_buf_bytes(&rules)).size > 0;
+    const bool has_rules = is_read && text_trim(rk_buf_bytes(&rules)).size > 0;
     if (has_rules) {
         (void)json_object_set_new(policy, "Rules",
                                   json_stringn((const char *)rules.data, rules.size));

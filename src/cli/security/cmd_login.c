@@ -1,6 +1,7 @@
 /* raftkv login, raftkv logout. */
 #include <string.h>
 
+#include "base/text/slice.h"
 #include "cli/input.h"
 #include "cli/reply.h"
 #include "cli/security/acl_call.h"
@@ -68,7 +69,7 @@ static bool jwt_add(const struct cli *cli, const char *path, json_t *request)
     }
     rk_buf_init(&text, JWT_FILE_SIZE_MAX);
     if (input_read_text(cli, cli->what, path + (path[0] == '@'), &text) == RK_OK) {
-        const struct rk_bytes jwt = input_trim(rk_buf_bytes(&text));
+        const struct rk_bytes jwt = text_trim(rk_buf_bytes(&text));
         is_added = jwt.size > 0;
         if (is_added) {
             (void)json_object_set_new(request, "BearerToken",

@@ -6,6 +6,7 @@
 #include "base/crc32c.h"
 #include "base/heap.h"
 #include "base/limits.h"
+#include "base/text/slice.h"
 #include "cli/input.h"
 #include "cli/reply.h"
 #include "cli/security/certificate.h"
@@ -245,7 +246,7 @@ bool invitation_read(const struct cli *cli, struct invitation *ret)
 
     rk_buf_init(&text, SIZE_MAX_BYTES);
     const bool is_read = input_read_text(cli, cli->what, "-", &text) == RK_OK;
-    const char *fault = is_read ? decode(input_trim(rk_buf_bytes(&text)), ret) : NULL;
+    const char *fault = is_read ? decode(text_trim(rk_buf_bytes(&text)), ret) : NULL;
     rk_buf_done(&text);
     if (fault != NULL) {
         cli_note(cli, "%s", fault);

@@ -7,6 +7,7 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/equal.h"
+#include "base/text/slice.h"
 #include "base/uuid.h"
 #include "cli/input.h"
 #include "cli/security/certificate_files.h"
@@ -157,7 +158,7 @@ bool private_folder_read(const struct cli *cli, const char *folder, const char *
     const struct rk_bytes bytes = rk_buf_bytes(&text);
     if (is_read) {
         invitation_set(invitation, field,
-                       strstr(name, ".token") != NULL ? input_trim(bytes) : bytes);
+                       strstr(name, ".token") != NULL ? text_trim(bytes) : bytes);
     }
     rk_buf_done(&text);
     return is_read;
