@@ -236,12 +236,6 @@ static bool may_read_or_write(const struct api_route *route)
     return route->method != HTTP_GET && route->finish_read != NULL;
 }
 
-bool input_check_before(struct api_call *call, struct http_response *response)
-{
-    return may_read_or_write(call->route) ||
-           check_head(call, call->route->method != HTTP_GET, response);
-}
-
 /* --- the body --- */
 
 struct body_check {
@@ -297,6 +291,17 @@ static bool check_body(struct api_call *call, const struct rk_json_usage *usage,
                   route_method_name(call->route->method), call->route->path);
     input_hints_list_parameters(call->route, &response->body);
     return false;
+}
+
+bool input_check_before(struct api_call *call, struct http_response *response)
+{
+    static const struct rk_json_usage unread = {.marks = NULL};
+    const bool is_write = call->route->method != HTTP_GET;
+
+    /* Some handlers that take no body act at once, such as that of a reload. */
+    return may_read_or_write(call->route) || (check_head(call, is_write, response) &&
+                                              (call->route->body_limit != BODY_IGNORED ||
+                                               check_body(call, &unread, is_write, response)));
 }
 
 bool input_check_after(struct api_call *call, const struct rk_json_usage *usage,
