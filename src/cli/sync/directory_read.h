@@ -11,7 +11,7 @@
 struct directory {
     struct key_set keys;     /* sorted: one for each file, or with --expand for each leaf */
     struct key_set expanded; /* the key that each expanded file would have as a whole */
-    struct key_set lists;    /* sorted: the key of each list in an expanded file */
+    struct key_set lists;    /* sorted: the key of each list or scalar in an expanded file */
 };
 
 /* Reads the files below `path`. Dot-files and whatever is excluded are skipped. Symbolic links are followed only within the

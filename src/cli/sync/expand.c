@@ -32,21 +32,53 @@ static bool key_descend(struct expansion *expansion, size_t parent_size, struct 
     return rk_buf_status(expansion->key) == RK_OK || fail(expansion, line, "the key is too long");
 }
 
+bool expand_has_item_at(struct rk_bytes key, uint32_t offset)
+{
+    uint32_t end = offset + 1;
+
+    while (end < key.size && key.data[end] >= '0' && key.data[end] <= '9') {
+        end++;
+    }
+    const uint8_t next = end < key.size ? key.data[end] : '/';
+    return end > offset + 1 &&
+           (key.data[offset] == '[' ? next == ']' : key.data[offset] == '/' && next == '/');
+}
+
+/* Visits the first `size` bytes of the key as the name of a list. */
+static bool list_visit(struct expansion *expansion, size_t size, uint32_t line)
+{
+    const struct rk_bytes key = {.data = expansion->key->data, .size = (uint32_t)size};
+    const char *fault =
+        expansion->visit_list != NULL ? expansion->visit_list(expansion->context, key) : NULL;
+
+    return fault == NULL || fail(expansion, line, fault);
+}
+
+/* Flat formats have their lists in the names, as in "hosts[0]". The last name of the key begins at `start`. */
+static bool name_lists_visit(struct expansion *expansion, size_t start, uint32_t line)
+{
+    const struct rk_bytes key = rk_buf_bytes(expansion->key);
+
+    for (uint32_t i = (uint32_t)start + 1; i < key.size; i++) {
+        if (key.data[i] == '[' && expand_has_item_at(key, i) && !list_visit(expansion, i, line)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static bool node_expand(struct expansion *expansion, const struct document_node *node)
 {
     const bool is_array = node->kind == DOCUMENT_ARRAY;
     const size_t size = expansion->key->size;
     char digits[RK_U64_DIGITS_MAX];
 
+    /* A scalar counts as a list without items, because that is what remains of a YAML list whose last line is removed. */
+    if (node->kind != DOCUMENT_OBJECT && !list_visit(expansion, size, node->line)) {
+        return false;
+    }
     if (!is_array && node->kind != DOCUMENT_OBJECT) {
         return leaf_visit(expansion, node->text, node->line);
-    }
-    const char *fault =
-        is_array && expansion->visit_list != NULL
-            ? expansion->visit_list(expansion->context, rk_buf_bytes(expansion->key))
-            : NULL;
-    if (fault != NULL) {
-        return fail(expansion, node->line, fault);
     }
     if (node->count == 0) {
         return leaf_visit(expansion, rk_bytes_of(is_array ? "[]" : "{}"), node->line);
@@ -56,7 +88,8 @@ static bool node_expand(struct expansion *expansion, const struct document_node 
         const struct rk_bytes name = is_array ? (struct rk_bytes){.data = (const uint8_t *)digits,
                                                                   .size = rk_u64_write(i, digits)}
                                               : node->members[i].key.text;
-        if (!key_descend(expansion, size, name, child->line) || !node_expand(expansion, child)) {
+        if (!key_descend(expansion, size, name, child->line) ||
+            !name_lists_visit(expansion, size + 1, child->line) || !node_expand(expansion, child)) {
             return false;
         }
     }

@@ -15,7 +15,7 @@ typedef const char *expand_visit(void *context, struct rk_bytes key, struct rk_b
 struct expansion {
     struct rk_buf *key; /* initially the file's stem, which is its key without the extension */
     expand_visit *visit;
-    /* Optional. Receives the key of each list, and returns as `visit` does. */
+    /* Optional. Receives the key of each list and of each scalar, which may have replaced one, and returns as `visit` does. */
     const char *(*visit_list)(void *context, struct rk_bytes key);
     void *context;
     /* Set after an error. */
@@ -36,5 +36,8 @@ bool expand_is_expected(const char *file_name);
  * profile of a file such as app-prod.yml, which is already apart from the common settings. */
 const struct settings_section *expand_main_section(const struct settings *settings,
                                                    struct rk_bytes stem);
+
+/* Whether the number of a list's item begins at `offset`, as a component "/12" or as "[12]". */
+bool expand_has_item_at(struct rk_bytes key, uint32_t offset);
 
 #endif

@@ -2,7 +2,6 @@
 
 #include <string.h>
 
-#include "base/equal.h"
 #include "base/heap.h"
 #include "cli/sync/expand.h"
 
@@ -47,22 +46,15 @@ static const char *keep_reason(const struct args *args, const struct key_folder 
     return key_file_name_fault(folder, key);
 }
 
-/* Returns the list of a file that the key belongs to, or NULL. Items are numbered, so a key that is left in a list would be
- * read as a part of it. An empty list is stored under its own name. */
-static const struct key_item *list_of(const struct key_set *lists, const struct key_record *record)
+/* Returns the list of a file that the key belongs to, or NULL. A key that is left in a list would be read as a part of it. A key
+ * with the list's own name is the empty list or the scalar that the list has replaced. */
+static const struct key_item *list_of(const struct key_set *lists, struct rk_bytes key)
 {
-    const struct key_item *list =
-        rk_bytes_equal_text(record->value, "[]") ? key_set_find(lists, record->key) : NULL;
+    const struct key_item *list = key_set_find(lists, key);
 
-    for (struct rk_bytes name = record->key; list == NULL && key_parent(name).size > 0;
-         name = key_parent(name)) {
-        uint32_t end = key_parent(name).size + 1;
-        while (end < name.size && name.data[end] >= '0' && name.data[end] <= '9') {
-            end++;
-        }
-        if (end == name.size && name.data[end - 1] != '/') {
-            list = key_set_find(lists, key_parent(name));
-        }
+    for (struct rk_bytes name = key; list == NULL && name.size > 0;) {
+        name.size--;
+        list = expand_has_item_at(key, name.size) ? key_set_find(lists, name) : NULL;
     }
     return list;
 }
@@ -94,7 +86,7 @@ void plan_make(struct plan *plan, const struct cli *cli, const struct exclusions
         const char *reason = exclusions_name_file_of(exclusions, record->key)
                                  ? "it may come from an excluded file"
                                  : keep_reason(args, folder, wanted, live, record);
-        const struct key_item *list = list_of(&files->lists, record);
+        const struct key_item *list = list_of(&files->lists, record->key);
         const bool deletes = args_has(args, ARGS_DELETE) || list != NULL;
         if (keeps_secrets && secrets_cover(secrets, record->key) &&
             (list == NULL || !secrets_cover(secrets, list->record.key))) {

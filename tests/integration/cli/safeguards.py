@@ -130,6 +130,20 @@ def test_lists_lose_their_items_without_delete() -> None:
     assert live()["app/s/hosts/1"] == "hotfix"
 
 
+def test_lists_lose_their_items_in_every_notation() -> None:
+    store({"app/s/hostsfile": "kept", "app/s/hosts[x]": "kept", "app/s/other[1]": "kept"})
+    kept = live()
+    for name, text, keys in (
+            ("s.yaml", "hosts:\n- a\n", {"/0": "a"}), ("s.yaml", "hosts:\n", {"": ""}),
+            ("s.yaml", "hosts: [a, b]", {"/0": "a", "/1": "b"}), ("s.yaml", "hosts: a", {"": "a"}),
+            ("s.properties", "hosts[0]=a\nhosts[1].n=b", {"[0]": "a", "[1].n": "b"}),
+            ("s.properties", "hosts[0]=b", {"[0]": "b"}), ("s.properties", "hosts=a,b", {"": "a,b"})):
+        write({name: text})
+        sync("--expand")
+        os.unlink("conf/" + name)
+        assert live() == kept | {"app/s/hosts" + rest: value for rest, value in keys.items()}, text
+
+
 def test_whole_store_needs_all() -> None:
     store({"other": "1"})
     write({"a": "1"})
