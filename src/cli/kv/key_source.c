@@ -7,6 +7,7 @@
 #include "backup/consul_snapshot.h"
 #include "base/net/http_status.h"
 #include "cli/backup_disk.h"
+#include "cli/call.h"
 #include "cli/kv/backup_secrets.h"
 #include "cli/kv/kv_file.h"
 #include "cli/progress.h"
@@ -61,6 +62,23 @@ static bool on_bytes(void *context, struct rk_bytes bytes)
     return kv_split_take(&((struct reading *)context)->split, bytes);
 }
 
+/* A rule for "shop/" covers only a part of the prefix "shop", but all of the folder. */
+static bool folder_is_readable(const struct cli *cli, const char *name)
+{
+    char folder[RK_KEY_SIZE_MAX + 1];
+
+    if (!key_folder_prefix(name, folder)) {
+        return false;
+    }
+    struct call call = call_begin(cli, "GET", "/v1/kv/", folder);
+    url_query(&call.url, "keys");
+    url_number(&call.url, "limit", 1);
+    (void)call_send(&call);
+    const bool is_readable = call.response.readable.extent == CLIENT_READS_ALL;
+    call_done(&call);
+    return is_readable;
+}
+
 static enum cli_exit listing_check(const struct reading *reading, struct client_response *response)
 {
     const struct cli *cli = reading->cli;
@@ -76,6 +94,10 @@ static enum cli_exit listing_check(const struct reading *reading, struct client_
     if (response->status == HTTP_STATUS_OK && !reading->split.is_closed) {
         return cli_fail(cli, CLI_REFUSED, "%s: the response was cut off after %llu keys",
                         response->node, (unsigned long long)reading->count);
+    }
+    if (response->readable.extent == CLIENT_READS_SOME && source->is_folder &&
+        folder_is_readable(cli, source->prefix)) {
+        return CLI_DONE;
     }
     cli_omission_tell(cli, cli->what, response);
     source->is_partial =

@@ -11,6 +11,8 @@
 
 struct key_source {
     const char *prefix;
+    bool
+        is_folder; /* the prefix may lack its final slash, and only the keys in the folder are needed */
     const char *progress; /* the verb of a progress line on the terminal; NULL: no line */
     /* The record is valid during the call. To stop reading, report the cause and return false. */
     bool (*on_key)(void *context, const struct key_record *record);

@@ -127,6 +127,7 @@ static enum cli_exit export_json(const struct cli *cli, const struct args *args,
         .name = rk_bytes_of(args_has(args, ARGS_PREFIX) ? "" : prefix + strspn(prefix, "/")),
         .is_open_file = is_open_file(cli->out)};
     struct key_source source = {.prefix = prefix,
+                                .is_folder = !args_has(args, ARGS_PREFIX),
                                 .progress = terminal_is_output() ? NULL : "exporting",
                                 .on_key = on_key,
                                 .context = &exporting,

@@ -275,6 +275,16 @@ def test_export_of_a_part_is_incomplete() -> None:
     assert [entry["key"] for entry in json.loads(text)] == ["app/a"]
 
 
+def test_export_with_a_token_for_the_folder_is_complete() -> None:
+    store({"app/a": "1", "app/db/b": "2", "app2/c": "3"})
+    token = run("acl", "token", "create", "--read", "app/").strip()
+    text = run("kv", "export", "app", "--token", token)
+    assert [entry["key"] for entry in json.loads(text)] == ["app/a", "app/db/b"]
+    run("kv", "export", "app", "--prefix", "--token", token, status=3, says="incomplete")
+    token = run("acl", "token", "create", "--read", "app/db/").strip()
+    run("kv", "export", "app", "--token", token, status=3, says="incomplete")
+
+
 def test_files_of_secrets_are_private() -> None:
     store({"app/open": "1", "app/db/old": "2", "app/db/new": "3"})
     run("secret", "add", "app/db/", "--yes")
