@@ -29,6 +29,12 @@ static bool ends_with(const char *name, char last)
     return *name != '\0' && name[strlen(name) - 1] == last;
 }
 
+/* `echo "$UNSET"` still prints a line break. */
+static bool is_empty_line(struct rk_bytes text)
+{
+    return text.size == 0 || rk_bytes_equal_text(text, "\n") || rk_bytes_equal_text(text, "\r\n");
+}
+
 /* Empty input is usually the output of a command that failed. Returns false after it has reported why it is refused. */
 static bool empty_input_check(const struct cli *cli, const char *key)
 {
@@ -38,7 +44,7 @@ static bool empty_input_check(const struct cli *cli, const char *key)
     url_query(&call.url, "raw");
     if (!call_send(&call) && !client_is_key_missing(&call.response)) {
         (void)call_refused(&call);
-    } else if (call.response.body.size > 0) {
+    } else if (!is_empty_line(rk_buf_bytes(&call.response.body))) {
         cli_note(cli, "nothing was written: the input is empty, and the key has a value; to empty "
                       "it, pass '' as the value");
     } else {
@@ -62,7 +68,7 @@ enum cli_exit cmd_kv_put(struct cli *cli, const struct args *args)
     rk_buf_init(&value, INPUT_SIZE_MAX);
     if (input_read_operand(cli, source, &value) != RK_OK) {
         result = CLI_USAGE;
-    } else if (value.size == 0 && *source != '\0' &&
+    } else if (is_empty_line(rk_buf_bytes(&value)) && !is_empty_line(rk_bytes_of(source)) &&
                !empty_input_check(cli, args_operand(args, 0))) {
         result = CLI_REFUSED;
     } else if (args_has(args, ARGS_DRY_RUN)) {

@@ -66,10 +66,13 @@ def test_put_needs_a_value():
         run("kv", "put", "a", stdin=b"new", status=2, says="the value is missing")
         for source in (["-"], ["@empty"], ["-", "--dry-run"]):
             run("kv", "put", "a", *source, status=1, says="the input is empty")
+        for line in (b"\n", b"\r\n"):
+            run("kv", "put", "a", "-", stdin=line, status=1, says="the input is empty")
+            run("kv", "put", "blank", "-", stdin=line)
         run("kv", "put", "blank", "-")
         run("kv", "put", "new", "@empty")
         same(live(), {"a": "old", "blank": "", "new": ""})
-        for value in ("-1", "-.5", "-30s", ""):
+        for value in ("-1", "-.5", "-30s", "\n", ""):
             run("kv", "put", "a", value)
             same(live()["a"], value)
         run("kv", "put", "a", "-x", status=2, says="unknown flag")
