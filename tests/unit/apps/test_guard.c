@@ -208,7 +208,7 @@ START_TEST(destroying_a_session_warns_if_it_deletes_a_layer)
     secured_do("PUT kv/a?acquire=" SESSION, "");
     secured_do("PUT kv/s/db/user?acquire=" SESSION, "u");
     if (_i == HAS_LOST_THE_LOCK) {
-        secured_do("DELETE kv/s/db/u?recurse", "");
+        secured_do("DELETE kv/s/db/u?recurse&strict=false", "");
         store("s/db/user", "u");
     }
     if (_i == MAY_NOT_SEE_THE_APP) {
@@ -221,7 +221,7 @@ START_TEST(destroying_a_session_warns_if_it_deletes_a_layer)
 }
 END_TEST
 
-enum result { ACCEPTED, WARNED, REFUSED };
+enum result { ACCEPTED, WARNED, CONFIRMED, REFUSED };
 
 static const struct {
     enum result result;
@@ -237,13 +237,13 @@ static const struct {
     {REFUSED, {"set s/db 1"}},
     {ACCEPTED, {"delete-tree s/db/", "set s/db 1"}},
     {ACCEPTED, {"delete s/db/user", "delete s/db/password", "set s/db 1"}},
-    /* Deletions are never refused, not even beside a write. */
-    {WARNED, {"delete s/db/user"}},
-    {WARNED, {"delete-tree s"}},
-    {WARNED, {"delete s/db/user", "set c/shop.yaml port: 2"}},
-    {WARNED, {"delete-tree s/", "set s/db/user u"}},
+    /* Deletions need a confirmation, which covers no bad value beside them. */
+    {CONFIRMED, {"delete s/db/user"}},
+    {CONFIRMED, {"delete-tree s"}},
+    {CONFIRMED, {"delete s/db/user", "set c/shop.yaml port: 2"}},
+    {CONFIRMED, {"delete-tree s/", "set s/db/user u"}},
     {REFUSED, {"delete s/db/user", "set c/shop.yaml port: x"}},
-    /* Neither are writes to a layer that the definer could not write. */
+    /* Writes to a layer that the definer could not write are never refused. */
     {ACCEPTED, {"set team/shared.yaml log: debug"}},
     {WARNED, {"set team/shared.yaml ["}},
     {WARNED, {"set team/shared.yaml [", "set s/port 2"}},
@@ -256,6 +256,10 @@ START_TEST(transaction_is_judged_as_a_whole)
 
     if (transactions[_i].result == REFUSED) {
         expect_refused("PUT txn", body, "'App':'shop'");
+        expect_refused("PUT txn?strict=false", body, "'App':'shop'");
+    } else if (transactions[_i].result == CONFIRMED) {
+        expect_refused("PUT txn", body, "?strict=false");
+        expect_accepted(ROOT_SECRET, "PUT txn?strict=false", body, BREAKS);
     } else {
         expect_accepted(ROOT_SECRET, "PUT txn", body,
                         transactions[_i].result == WARNED ? BREAKS : NULL);
@@ -263,7 +267,7 @@ START_TEST(transaction_is_judged_as_a_whole)
 }
 END_TEST
 
-START_TEST(plain_deletion_harms_an_app_without_being_refused)
+START_TEST(confirmed_deletion_harms_an_app_without_being_refused)
 {
     const struct sm_command commands[] = {
         {.type = SM_COMMAND_KV_DELETE, .delete.key = bytes_of("c/shop.yaml")},
@@ -277,15 +281,16 @@ START_TEST(plain_deletion_harms_an_app_without_being_refused)
     ck_assert_int_eq(verdict.outcome, APP_HARMED);
     app_merge_done(&verdict.merge);
     app_changes_done(&changes);
-    secured_do(_i == 0 ? "DELETE kv/c/shop.yaml" : "DELETE kv/?recurse", "");
+    secured_do(_i == 0 ? "DELETE kv/c/shop.yaml?strict=false" : "DELETE kv/?recurse&strict=false",
+               "");
 }
 END_TEST
 
 START_TEST(broken_app_blocks_nothing)
 {
     store("s/port", "x");
-    expect_accepted(ROOT_SECRET, "PUT kv/s/port", "y", NULL);
-    expect_accepted(ROOT_SECRET, "PUT kv/team/shared.yaml", "- 1", NULL);
+    expect_accepted(ROOT_SECRET, "PUT kv/s/port", "y", "will not serve this change");
+    expect_accepted(ROOT_SECRET, "PUT kv/team/shared.yaml", "- 1", "will not serve this change");
     expect_refused("PUT kv/c/shop.yaml", "[", "'App':'other'");
 }
 END_TEST
@@ -479,7 +484,7 @@ TEST_SUITE(guard)
     tcase_add_test(tcase, change_that_a_revert_batch_skips_is_not_judged);
     tcase_add_loop_test(tcase, destroying_a_session_warns_if_it_deletes_a_layer, 0, 4);
     tcase_add_loop_test(tcase, transaction_is_judged_as_a_whole, 0, COUNT(transactions));
-    tcase_add_loop_test(tcase, plain_deletion_harms_an_app_without_being_refused, 0, 2);
+    tcase_add_loop_test(tcase, confirmed_deletion_harms_an_app_without_being_refused, 0, 2);
     tcase_add_test(tcase, broken_app_blocks_nothing);
     tcase_add_test(tcase, schema_of_a_prefix_applies_as_well);
     tcase_add_loop_test(tcase, refusal_reveals_only_what_the_caller_may_read, 0, 6);

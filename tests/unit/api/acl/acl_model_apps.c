@@ -446,7 +446,7 @@ void op_app_layer(uint32_t token)
                 "the app is wrongly named or hidden");
         require_no_leak(token);
     } else {
-        manage(text("DELETE /v1/kv/%s", layer_names[layer]), "");
+        manage(text("DELETE /v1/kv/%s?strict=false", layer_names[layer]), "");
     }
     merge();
     op_app_list(pick(REF_TOKENS));
