@@ -77,6 +77,9 @@ def refused_reload_changes_nothing():
         os.rename("away", "old/n1-key.pem")
         Path("n1.conf").write_text("node-id = n1\n")
         says(node.ask(context(), "/v1/agent/reload", "PUT")[1], b"one step")
+        node.configure(client_tls="accept", peer_tls="require", **FILES)
+        _, text = node.ask(context(), "/v1/agent/reload", "PUT", body=b'{"DryRun": true}')
+        says(text, b"takes no request body")
         same(node.status(context())["tls"], before)
 
 

@@ -187,6 +187,14 @@ START_TEST(what_only_an_administrator_changes_is_refused)
 }
 END_TEST
 
+/* Without a key file, an attempt to encrypt again would fail with another message. */
+START_TEST(body_is_refused_before_the_node_encrypts_again)
+{
+    expect("PUT", "/v1/agent/reencrypt", "{\"DryRun\":true}", 400,
+           "PUT /v1/agent/reencrypt takes no request body");
+}
+END_TEST
+
 START_TEST(another_datacenter_is_refused)
 {
     expect("GET", "/v1/agent/self?dc=dc2", "", 500, "No path to datacenter");
@@ -208,5 +216,6 @@ TEST_SUITE(api_agent)
     tcase_add_test(tcase, version_and_datacenters_are_said);
     tcase_add_test(tcase, joining_a_member_changes_nothing);
     tcase_add_test(tcase, what_only_an_administrator_changes_is_refused);
+    tcase_add_test(tcase, body_is_refused_before_the_node_encrypts_again);
     tcase_add_test(tcase, another_datacenter_is_refused);
 }
