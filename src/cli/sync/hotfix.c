@@ -231,6 +231,9 @@ static bool first_sync_find(struct searches *searches, struct call *call,
 /* Returns NULL unless the text is a single document of settings. The caller frees the result with settings_free(). */
 static struct settings *settings_parse(struct rk_bytes text, enum settings_format format)
 {
+    if (format == SETTINGS_NONE) {
+        return NULL;
+    }
     struct settings *settings = rk_heap_alloc(sizeof(*settings));
     struct schema_budget budget = {PARSE_STEPS};
     struct schema_violation violation;
@@ -273,6 +276,21 @@ static bool spares_fixed_settings(const struct settings *synced, const struct se
     return spares;
 }
 
+static bool ends_with_line_break(struct rk_bytes text)
+{
+    return text.size > 0 && text.data[text.size - 1] == '\n';
+}
+
+/* A value from the command line lacks the line break with which an editor ends a file. The key's readers accept one if the
+ * last sync wrote one, unless its removal was the hotfix. */
+static bool only_restores_line_break(struct rk_bytes synced, struct rk_bytes live,
+                                     struct rk_bytes wanted)
+{
+    return ends_with_line_break(synced) && ends_with_line_break(wanted) &&
+           !rk_bytes_equal(synced, wanted) &&
+           rk_bytes_equal(live, (struct rk_bytes){.data = wanted.data, .size = wanted.size - 1});
+}
+
 /* Whether the file has all that was changed since the last sync. Other commits may have reached the file before the
  * hotfix did, so it might never be equal to the key. */
 static bool is_in_file(const struct search *search)
@@ -286,16 +304,17 @@ static bool is_in_file(const struct search *search)
         return true; /* the sync only removes a TTL */
     }
     if (search->synced == NULL || change->live == NULL || change->wanted == NULL ||
-        format == SETTINGS_NONE || reply_is_true(search->synced, "Deleted") ||
-        reply_is_true(search->synced, "ValueMissing")) {
+        reply_is_true(search->synced, "Deleted") || reply_is_true(search->synced, "ValueMissing")) {
         return false;
     }
     history_value_take(search->synced, &text);
     struct settings *synced = settings_parse(rk_buf_bytes(&text), format);
     struct settings *live = settings_parse(change->live->value, format);
     struct settings *wanted = settings_parse(change->wanted->record.value, format);
-    const bool has_all = synced != NULL && live != NULL && wanted != NULL &&
-                         spares_fixed_settings(synced, live, wanted);
+    const bool has_all = only_restores_line_break(rk_buf_bytes(&text), change->live->value,
+                                                  change->wanted->record.value) ||
+                         (synced != NULL && live != NULL && wanted != NULL &&
+                          spares_fixed_settings(synced, live, wanted));
     settings_free(synced);
     settings_free(live);
     settings_free(wanted);

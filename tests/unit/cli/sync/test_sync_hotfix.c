@@ -9,16 +9,29 @@
 #define OK "HTTP/1.1 200 OK\r\nX-Consul-Index: 5\r\nConnection: close\r\n\r\n"
 #define HISTORY(fields, earlier) \
     OK "[{\"Key\":\"app/a\",\"Value\":\"MQ==\",\"Index\":5," fields "}" earlier "]"
-#define SYNC ",{\"Key\":\"app/a\",\"Value\":\"Mg==\",\"Index\":4,\"Cause\":\"transaction\"}"
+#define SYNC_OF(value) \
+    ",{\"Key\":\"app/a\",\"Value\":\"" value "\",\"Index\":4,\"Cause\":\"transaction\"}"
+#define SYNC SYNC_OF("Mg==")
+#define PUT  "\"Cause\":\"put\""
 
+/* The key has the value "1". */
 static const struct {
     const char *history;
+    const char *file;
     bool is_hotfix;
 } last_writes[] = {
-    {HISTORY("\"Cause\":\"put\"", SYNC), true},
-    {HISTORY("\"Cause\":\"put\"", ""), false},
-    {HISTORY("\"Cause\":\"transaction\",\"OutsideSync\":true", SYNC), true},
-    {HISTORY("\"Cause\":\"transaction\"", SYNC), false},
+    {HISTORY(PUT, SYNC), "2", true},
+    {HISTORY(PUT, ""), "2", false},
+    {HISTORY("\"Cause\":\"transaction\",\"OutsideSync\":true", SYNC), "2", true},
+    {HISTORY("\"Cause\":\"transaction\"", SYNC), "2", false},
+    /* The last sync wrote "2\n", so the file has the hotfix with its usual line break. */
+    {HISTORY(PUT, SYNC_OF("Mgo=")), "1\n", false},
+    {HISTORY(PUT, SYNC_OF("Mgo=")), "3\n", true},
+    {HISTORY(PUT, SYNC_OF("Mgo=")), "12", true},
+    /* The last sync wrote "1\n", and the hotfix removed the line break. */
+    {HISTORY(PUT, SYNC_OF("MQo=")), "1\n", true},
+    /* The readers of the key have never seen a line break. */
+    {HISTORY(PUT, SYNC), "1\n", true},
 };
 
 struct node {
@@ -55,7 +68,7 @@ START_TEST(sync_refuses_only_a_write_outside_a_sync_after_the_first)
     (void)snprintf(addr, sizeof(addr), "127.0.0.1:%u", http_stub_port(stub));
     test_dir_make(directory);
     FILE *file = fopen(test_dir_path(directory, "a"), "w");
-    ck_assert(file != NULL && fputs("2", file) >= 0 && fclose(file) == 0);
+    ck_assert(file != NULL && fputs(last_writes[_i].file, file) >= 0 && fclose(file) == 0);
 
     const enum cli_exit result = RUN("kv", "sync", directory, "app/", "--yes");
 
