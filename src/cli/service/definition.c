@@ -237,12 +237,14 @@ static const struct block nested_check = {check_fields, nested_check_finish};
 static const struct block top_check = {check_fields, top_check_finish};
 
 static const struct block sidecar = {
-    .fields = FIELDS(PLAIN("Address", STRING), PLAIN("Port", PORT), PLAIN("Tags", STRINGS),
-                     NESTED("Meta", MAP, strings_map), LISTED("Checks", "Check", nested_check),
-                     PLAIN("Name", IGNORED), PLAIN("Kind", IGNORED), PLAIN("Token", IGNORED),
-                     PLAIN("Weights", IGNORED), PLAIN("TaggedAddresses", IGNORED),
-                     PLAIN("EnableTagOverride", IGNORED), PLAIN("Locality", IGNORED),
-                     PLAIN("SocketPath", IGNORED), PLAIN("Proxy", IGNORED))};
+    .fields =
+        FIELDS(PLAIN("Address", STRING), PLAIN("Port", PORT), PLAIN("Tags", STRINGS),
+               NESTED("Meta", MAP, strings_map), LISTED("Checks", "Check", nested_check),
+               PLAIN("Name", IGNORED), PLAIN("Kind", IGNORED), PLAIN("Token", IGNORED),
+               PLAIN("Weights", IGNORED), PLAIN("TaggedAddresses", IGNORED),
+               PLAIN("EnableTagOverride", IGNORED), PLAIN("Locality", IGNORED),
+               PLAIN("SocketPath", IGNORED), PLAIN("Ports", IGNORED), PLAIN("Connect", IGNORED),
+               PLAIN("Proxy", IGNORED), PLAIN("Namespace", SCOPE), PLAIN("Partition", SCOPE))};
 static const struct block connect_block = {
     .fields = FIELDS(REGISTRY_CONNECT_FIELDS(ROW) NESTED("SidecarService", BLOCK, sidecar),
                      PLAIN("Proxy", IGNORED))};

@@ -61,6 +61,9 @@ says 0 'Deregistered check disk' deregister --file "$definitions/consul.d"
 says 2 'standard input:2: unknown field "prot"' register --file - <<<$'service { name = "a"\nprot = 1 }'
 says 0 '"SidecarService":{"Port":2}' register --json --file - \
     <<<'service { name = "a" connect { sidecar_service { port = 2 } } }'
+says 0 '"SidecarService":{"Port":3}' register --json --file - \
+    <<<'service { name = "a" connect { sidecar_service { port = 3 namespace = "default" partition = "default" connect { native = false } } } }'
+says 2 'only "default" exists' register --file - <<<'service { name = "a" connect { sidecar_service { namespace = "b" } } }'
 says 1 '1 of 2 definitions succeeded' register --file - \
     <<<'service { name = "a" check { args = ["true"] interval = "1s" } } service { name = "b" }'
 cp d/a.hcl a.hcl
