@@ -75,8 +75,11 @@ enum line_breaks_verdict line_breaks_judge(const struct api_call *call,
     const struct rk_bytes body = call->request->body;
     const bool is_lock = call->parameters.acquire != NULL || call->parameters.release != NULL;
 
-    if ((is_lock && body.size == 0) || !is_put_of_a_value(call) ||
-        !body_may_be_joined(call->request)) {
+    if ((is_lock && body.size == 0) || !is_put_of_a_value(call)) {
+        return LINE_BREAKS_KEPT;
+    }
+    const bool is_multipart = body_has_type(call->request, "multipart/form-data");
+    if (!is_multipart && !body_may_be_joined(call->request)) {
         return LINE_BREAKS_KEPT;
     }
     const enum settings_format format =
@@ -88,6 +91,10 @@ enum line_breaks_verdict line_breaks_judge(const struct api_call *call,
     const char *sign = joined_sign(text, format);
     struct schema_violation syntax;
     *violation = (struct schema_violation){.line = 1, .column = 1, .rule = "syntax"};
+    if (is_multipart) {
+        return lost("curl -F wraps the file in a form, so use --data-binary @FILE", false,
+                    violation);
+    }
     if (sign != NULL) {
         return lost(sign, true, violation);
     }

@@ -1,4 +1,5 @@
-/* line_breaks.h -- recognizes a settings file that was uploaded with `curl -d @FILE`, which removes its line breaks.
+/* line_breaks.h -- recognizes a settings file that was uploaded with `curl -d @FILE`, which removes its line breaks,
+ * or with `curl -F`, which adds some.
  *
  * Thread: the HTTP loop that owns the request. */
 #ifndef RK_API_SCHEMA_LINE_BREAKS_H

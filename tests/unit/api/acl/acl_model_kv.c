@@ -122,7 +122,8 @@ void op_key(uint32_t token)
     const uint32_t key = random_key();
     const uint32_t kind = pick(5);
 
-    if (kind == 0) {
+    /* The rename of a folder is refused for another reason. */
+    if (kind == 0 || (kind == 1 && key_names[key][strlen(key_names[key]) - 1] == '/')) {
         get_key(token, key);
     } else if (kind == 1) {
         const uint32_t other = random_key();

@@ -64,6 +64,8 @@ START_TEST(only_the_content_type_of_a_form_is_suspect)
 {
     with_header("content-type", "Application/X-WWW-Form-Urlencoded; charset=utf-8");
     expect_put("base.yaml", "# pool: 2", REFUSED);
+    with_header("Content-Type", "multipart/form-data; boundary=b");
+    expect_put("unused.env", "--b\r\n\r\nA=1\r\n--b--\r\n", REFUSED);
     with_header("Content-Type", "application/yaml");
     expect_put("base.yaml", "# pool: 2", STORED);
     harness.headers_count = 0;
