@@ -40,6 +40,6 @@ ENV RAFTKV_DATA_DIR=/var/lib/raftkv \
 # The health check tests readiness, so it fails while the cluster has no quorum. Docker only reports the result.
 # If your platform restarts unhealthy containers, probe /healthz instead: a restart cannot restore a quorum.
 # It connects to RAFTKV_CLIENT_LISTEN, unless RAFTKV_ADDR is set in the environment or in client.env.
-HEALTHCHECK --interval=5s --timeout=4s --start-period=60s CMD at=${RAFTKV_CLIENT_LISTEN:-:8500}; case ${at%:*} in ''|0.0.0.0|'[::]') at=127.0.0.1:${at##*:};; esac; grep -qs '^[^#]*RAFTKV_ADDR' "${RAFTKV_CLIENT_ENV:-/etc/raftkv/client.env}" || export RAFTKV_ADDR="${RAFTKV_ADDR:-$at}"; exec raftkv status --check
+HEALTHCHECK --interval=5s --timeout=4s --start-period=60s CMD at=${RAFTKV_CLIENT_LISTEN:-:8500}; case ${at%:*} in ''|0.0.0.0|'[::]') at=127.0.0.1:${at##*:};; esac; [ -n "${RAFTKV_ADDR:-}" ] || unset RAFTKV_ADDR; grep -qs '^[^#]*RAFTKV_ADDR' "${RAFTKV_CLIENT_ENV:-/etc/raftkv/client.env}" || export RAFTKV_ADDR="${RAFTKV_ADDR:-$at}"; exec raftkv status --check
 STOPSIGNAL SIGTERM
 ENTRYPOINT ["raftkvd"]
