@@ -74,6 +74,11 @@ class Connection(BaseHTTPRequestHandler):
     do_GET = do_POST = do_PUT = forward
 
 
+def key_requests(front: Front) -> int:
+    """Leaves out the request for the cluster time, which precedes a command's first write."""
+    return sum(path.startswith("/v1/kv/") for path in front.paths)
+
+
 def with_private_hosts() -> list[str]:
     """The beginning of a command for which nodes.test resolves to HOSTS."""
     Path("hosts").write_text("".join(f"{host} nodes.test\n" for host in HOSTS))
@@ -118,7 +123,7 @@ def test_command_tries_each_address_of_a_name_once(world: World) -> None:
             front.fault, front.paths = fault, []
         done = subprocess.run([*private, "raftkv", *words, f"--addr={name},{spare.address}"],
                               capture_output=True, text=True, timeout=120)
-        return done, [len(front.paths) for front in (*fronts, spare)]
+        return done, [key_requests(front) for front in (*fronts, spare)]
 
     private = with_private_hosts()
     world.start()
@@ -155,7 +160,7 @@ def test_command_leaves_full_nodes(world: World) -> None:
     world.start()
     first, second = Front(world), Front(world)
     same(command("full", second.address, "kv", "put", "key", "value").returncode, 0)
-    same(len(second.paths), 1, "the writes")
+    same(key_requests(second), 1, "the writes")
     same(command("throttled", second.address, "kv", "get", "key").stdout.strip(), "value")
     done = command("full", f"{HOSTS[0]}:{free_port()}", "kv", "get", "key")
     check("no room" in done.stderr, f"a node that is down hides the cause: {done.stderr}")

@@ -82,7 +82,8 @@ def log_of(name: str) -> str:
 def is_excepted(name: str, texts: list[str]) -> bool:
     """Tells whether `texts` covers every failed case of a test, or else the assertion that stopped it."""
     log = log_of(name)
-    failures = re.findall(r"(?m)^ *(?:FAIL|not ok)\b.*", log) or re.findall(r"(?m)^FAILED.*", log)[:1]
+    failures = (re.findall(r"(?m)^ *(?:FAIL\b|not ok\b|\S+\.md:\d+: ).*", log)
+                or re.findall(r"(?m)^FAILED.*", log)[:1])
     return bool(failures) and all(any(text in failure for text in texts) for failure in failures)
 
 

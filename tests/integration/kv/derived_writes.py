@@ -165,7 +165,7 @@ def test_streams_arrive_through_nginx(cluster):
         for path, change, body in (
                 ("watch/news/", "kv/news/headline", "1"),
                 ("watch-service/news", "agent/service/register", '{"Name": "news", "ID": "headline"}'),
-                ("agent/monitor", "agent/service/deregister/headline?headline", None)):  # logs a warning
+                ("agent/monitor", "txn?headline", "[]")):  # a read, which logs a warning
             with opener.open(f"http://{address}/v1/{path}", timeout=30) as stream:
                 send(node, "PUT", change, body)
                 check(any(b"headline" in line for line in stream), f"{path} has ended")

@@ -337,7 +337,7 @@ def test_bad_requests_fail_at_once():
         unknown = node.request("PUT", "/v1/kv/k?acquire=nobody&queue=10m")
         same(unknown.headers["X-Raftkv-Error"], "invalid-session")
         same(value(node, "k"), b"")
-        same((node.request("PUT", "/v1/kv/k?queue=jobs", "new").body, value(node, "k")), (b"true", b"new"))
+        same((node.request("PUT", "/v1/kv/k?queue=jobs", "new").status, value(node, "k")), (400, b""))
 
 
 run_cases_together(cases_in(globals()))
