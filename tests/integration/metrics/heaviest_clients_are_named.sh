@@ -8,7 +8,7 @@ NAME='"report \"job\" <b>\u001b[2J"' # as JSON
 
 # load ADDRESS TOKEN COUNT PATH [CURL ARGUMENT...]
 load() {
-    fetch 1 "/v1/$4&n=[1-$3]" --interface "$1" -H "X-Consul-Token: $2" "${@:5}" >/dev/null
+    fetch 1 "/v1/$4#[1-$3]" --interface "$1" -H "X-Consul-Token: $2" "${@:5}" >/dev/null
 }
 
 # client_has ADDRESS CONDITION: some entry of that address meets the jq CONDITION.
