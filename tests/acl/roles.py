@@ -64,7 +64,7 @@ def test_waiting_read_and_stream_follow_the_role():
         waiting = send(token, "GET", f"kv/r/a?index={index}")
         stream = send(token, "GET", "watch/r/").getresponse()
         read_until(stream, "event: start")
-        done(ROOT, method, f"acl/role/{role['ID']}", {"Name": role["Name"]})
+        done(ROOT, method, f"acl/role/{role['ID']}", {"Name": role["Name"]} if method == "PUT" else None)
         assert receive(waiting).status == 403
         assert "have changed" in stream.read().decode()
 

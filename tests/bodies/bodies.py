@@ -128,7 +128,7 @@ def test_every_route_has_a_limit_that_suits_it():
         with Upload(method, example(path, rest), 3 * MIB) as upload:
             status, text, _ = upload.finish().response()
         if (method, path) not in uses_body:
-            with Upload(method, example(path, rest), 1) as upload:
+            with Upload(method, example(path, rest), 2, start=b"x") as upload:
                 same(status, upload.finish().response()[0], upload.name)
             continue
         limit = next(size for pattern, size in LIMITS.items() if re.match(f"/v1/({pattern})", path))
