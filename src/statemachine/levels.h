@@ -1,6 +1,6 @@
 /* levels.h -- the rules of the state machine that depend on the feature level. Private to src/statemachine.
  *
- * A node serves only from RK_FEATURE_LEVEL_MIN on, where all of these rules apply. A stored log may begin at any earlier level, and
+ * A node serves only from RK_FEATURE_LEVEL_MIN on, where all rules but the newest apply. A stored log may begin at any earlier level, and
  * must replay to the state that it led to then. Replicas diverge if a released value changes, which test_replay.c would show.
  *
  * Thread: any; no state. */
@@ -39,6 +39,8 @@ struct sm_rules {
     bool records_unwell;       /* reports record when their instances were unwell */
     bool has_lasting_freezes;  /* see apps/freeze.h */
     bool spares_other_roles;   /* a standby is not displaced by another role of its server */
+    bool
+        measures_recorded_keys; /* unrecorded keys do not make a recursive delete too large for the history */
 };
 
 struct sm_rules sm_rules_at(uint32_t feature_level);

@@ -1,9 +1,11 @@
 #include "statemachine/versions/store.h"
 
 #include "base/assert.h"
+#include "base/min.h"
 #include "statemachine/levels.h"
 #include "statemachine/sm_internal.h"
 #include "statemachine/versions/evict.h"
+#include "statemachine/versions/extent.h"
 #include "statemachine/versions/gaps.h"
 #include "statemachine/versions/purge.h"
 #include "statemachine/versions/rows.h"
@@ -211,6 +213,14 @@ void sm_versions_record(struct sm *sm, const struct omap_entry *old, uint32_t ki
 }
 
 /* The limits apply to the whole entry, because a transaction can delete many prefixes. */
+static bool deletion_fits(const struct sm_versions *versions, struct omap_total total)
+{
+    const uint64_t bytes = versions->entry.bytes + total.size;
+
+    return versions->entry.deleted_count + total.count <= SM_VERSIONS_DELETE_KEYS_MAX &&
+           bytes <= SM_VERSIONS_DELETE_BYTES_MAX && bytes <= versions_limit(&versions->state);
+}
+
 void sm_versions_record_delete_prefix(struct sm *sm, struct rk_bytes prefix)
 {
     struct sm_versions *versions = &sm->versions;
@@ -219,13 +229,27 @@ void sm_versions_record_delete_prefix(struct sm *sm, struct rk_bytes prefix)
     if (!versions->state.is_enabled || is_excluded_key(versions, prefix)) {
         return;
     }
-    const struct omap_total total = omap_prefix_total(sm->kv.root, prefix);
-    const uint64_t bytes = versions->entry.bytes + total.size;
+    struct omap_total total = omap_prefix_total(sm->kv.root, prefix);
     if (total.count == 0) {
         return;
     }
-    if (versions->entry.deleted_count + total.count > SM_VERSIONS_DELETE_KEYS_MAX ||
-        bytes > SM_VERSIONS_DELETE_BYTES_MAX || bytes > versions_limit(&versions->state)) {
+    const bool is_measured = !deletion_fits(versions, total) &&
+                             sm_rules_at(versions->entry.feature_level).measures_recorded_keys;
+    struct sm_root root = {.kv = sm->kv.root,
+                           .ttls = sm->ttls.root,
+                           .versions = {.records = versions->records.root,
+                                        .notes = versions->notes.root,
+                                        .state = versions->state}};
+    if (is_measured) {
+        const struct versions_extent extent = versions_extent_of(
+            &root, prefix, SM_VERSIONS_DELETE_KEYS_MAX - versions->entry.deleted_count);
+        total = (struct omap_total){.count = extent.examined_count, .size = extent.size};
+    }
+    if (!deletion_fits(versions, total)) {
+        if (is_measured) { /* the examination counts too, so that a transaction cannot repeat it */
+            versions->entry.deleted_count = (uint32_t)rk_min_u64(
+                versions->entry.deleted_count + total.count, SM_VERSIONS_DELETE_KEYS_MAX);
+        }
         (void)sm_kv_find(sm, prefix, &old);
         record_write(sm, &old, UNDO_DELETES | UNDO_IS_PREFIX);
         gaps_add(versions, prefix, (struct sm_versions_scope){.key = prefix, .is_prefix = true},
@@ -236,6 +260,11 @@ void sm_versions_record_delete_prefix(struct sm *sm, struct rk_bytes prefix)
     struct omap_place at =
         omap_first_after(sm->kv.root, (struct omap_cut){.key = prefix, .side = OMAP_BEFORE});
     for (uint64_t i = 0; i < total.count; i++, at = omap_next(sm->kv.root, at)) {
+        if (is_measured) {
+            /* Recording changes the map of notes. */
+            root.versions.notes = versions->notes.root;
+            at = versions_skip_excluded(&root, at);
+        }
         omap_item_read(at.item, &old);
         sm_versions_record(sm, &old, SM_WRITE_DELETE);
     }

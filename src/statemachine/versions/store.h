@@ -17,7 +17,8 @@
 #include "omap/omap.h"
 #include "statemachine/sm.h"
 
-/* A recursive delete of more keys or bytes than this leaves a gap and one record for the whole prefix. */
+/* A recursive delete of more keys or bytes than this leaves a gap and one record for the whole prefix. From level 15 on,
+ * excluded prefixes do not count, and neither do the bytes of locks and keys with a TTL. */
 enum { SM_VERSIONS_DELETE_KEYS_MAX = 16384, SM_VERSIONS_DELETE_BYTES_MAX = 32 << 20 };
 
 struct sm_versions {

@@ -1,6 +1,8 @@
 #include "statemachine/versions/versions.h"
 
+#include "statemachine/levels.h"
 #include "statemachine/versions/erased.h"
+#include "statemachine/versions/extent.h"
 #include "statemachine/versions/gaps.h"
 #include "statemachine/versions/rows.h"
 #include "statemachine/versions/store.h"
@@ -53,22 +55,6 @@ uint64_t sm_versions_wall_ms(const struct sm_versions_state *state, uint64_t tim
                                                         : SM_WALL_MS_MAX;
 }
 
-static struct omap_place skip_excluded(const struct sm_root *root, struct omap_place at)
-{
-    const struct rk_bytes excludes = versions_excludes(root->versions.notes);
-    struct rk_bytes prefix;
-
-    for (struct rk_bytes rest = excludes;
-         at.item != NULL && sm_versions_exclude_next(&rest, &prefix);) {
-        if (rk_bytes_has_prefix(omap_item_key(at.item), prefix)) {
-            at = omap_first_after(root->kv,
-                                  (struct omap_cut){.key = prefix, .side = OMAP_AFTER_PREFIX});
-            rest = excludes;
-        }
-    }
-    return at;
-}
-
 /* The bytes that one entry can record without losing some at once. A full history evicts from the prefix that uses the most
  * space, however new its records are, but overlooks a sixteenth (victim.h). As much again is reserved for authors. */
 static uint64_t room_for_entry(const struct sm_root *root)
@@ -82,32 +68,24 @@ static uint64_t room_for_entry(const struct sm_root *root)
 
 bool sm_versions_would_lose_all(const struct sm_root *root)
 {
-    const struct sm_versions_state *state = &root->versions.state;
-    const struct omap_total total = omap_total(root->kv);
-    const uint64_t limit = versions_limit(state);
-    /* sm_versions_record_delete_prefix() records no key at all beyond these limits. */
-    const bool is_unrecorded = total.count > SM_VERSIONS_DELETE_KEYS_MAX ||
-                               total.size > SM_VERSIONS_DELETE_BYTES_MAX || total.size > limit;
-    const uint64_t room = is_unrecorded ? 0 : room_for_entry(root);
-    struct omap_place at = omap_first_after(root->kv, (struct omap_cut){.side = OMAP_BEFORE});
-    uint64_t size = 0;
-
-    if (!state->is_enabled) {
+    if (!root->versions.state.is_enabled) {
         return false;
     }
-    for (uint32_t i = 0; size <= room && (at = skip_excluded(root, at)).item != NULL; i++) {
-        struct omap_entry entry;
-        if (i == SM_VERSIONS_DELETE_KEYS_MAX) { /* the rest is too much to examine */
-            return total.count > omap_total(root->ttls).count + omap_total(root->locks).count;
-        }
-        omap_item_read(at.item, &entry);
-        if ((state->includes_locks || entry.lock_index == 0) &&
-            (state->includes_ttl || omap_find(root->ttls, entry.key) == NULL)) {
-            size += omap_size_of(entry.key.size, entry.value.size) + RECORD_OVERHEAD;
-        }
-        at = omap_next(root->kv, at);
+    const struct versions_extent extent =
+        versions_extent_of(root, (struct rk_bytes){.size = 0}, SM_VERSIONS_DELETE_KEYS_MAX);
+    const struct omap_total total = omap_total(root->kv);
+    if (extent.examined_count > SM_VERSIONS_DELETE_KEYS_MAX) { /* the rest is too much to examine */
+        return extent.count > 0 ||
+               total.count > omap_total(root->ttls).count + omap_total(root->locks).count;
     }
-    return size > room;
+    /* sm_versions_record_delete_prefix() records no key at all beyond these limits. */
+    const bool counts_all = !sm_rules_at(root->feature_level).measures_recorded_keys;
+    const uint64_t size = counts_all ? total.size : extent.size;
+    const bool is_unrecorded = (counts_all && total.count > SM_VERSIONS_DELETE_KEYS_MAX) ||
+                               size > SM_VERSIONS_DELETE_BYTES_MAX ||
+                               size > versions_limit(&root->versions.state);
+    return extent.size + extent.count * RECORD_OVERHEAD >
+           (is_unrecorded ? 0 : room_for_entry(root));
 }
 
 uint64_t sm_versions_sweep_due_ms(const struct sm_versions_root *versions)

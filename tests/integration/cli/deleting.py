@@ -176,9 +176,9 @@ def test_keys_without_a_history_do_not_prevent_a_delete_of_all():
             for number in range(3):
                 api("PUT", "kv/" + target.format(number), "x" * 400_000)
         store({"ordinary": "1"})
-        same(send(node, *DELETE_ALL[0]), (422, "irreversible-delete"))
-        api("DELETE", "kv/ordinary")
-        same(send(node, *DELETE_ALL[0]), (200, None))
+        same((send(node, *DELETE_ALL[0]), live()), ((200, None), {}))
+        run("kv", "revert", "/", "--recurse", "--all", "--yes")
+        same(live(), {"ordinary": "1"})
         for name in "abc":
             store({name: "x" * 400_000})
         run("history", "disable", "--yes")

@@ -426,6 +426,32 @@ START_TEST(too_large_delete_leaves_a_gap_and_revert_needs_batches)
 }
 END_TEST
 
+START_TEST(excluded_keys_do_not_make_a_delete_too_large_from_level_15_on)
+{
+    struct sm_command_versions_config config = {.fields = SM_VERSIONS_FIELD_EXCLUDES};
+    const bool is_new = _i == 15;
+    struct rk_buf excludes;
+
+    teardown();
+    replica = replica_at_level((uint32_t)_i);
+    rk_buf_init(&excludes, 100);
+    sm_versions_exclude_append(bytes_of("app/cache/"), &excludes);
+    config.excludes = rk_buf_bytes(&excludes);
+    replica_configure(&replica, config);
+    rk_buf_done(&excludes);
+    for (uint32_t i = 0; i <= SM_REVERT_CHANGES_MAX; i++) {
+        put_numbered("app/cache/", i, 0);
+    }
+    (void)put("app/a", "first");
+    const struct sm_command_revert command = {.key = bytes_of("app/"), .to = put("app/z", "last")};
+    const struct sm_root root = view_of(&replica);
+    ck_assert(sm_versions_would_lose_all(&root) != is_new);
+    delete_prefix("app/", "oops");
+    ck_assert_int_eq(revert(command), is_new ? SM_DONE : SM_HISTORY_GONE);
+    ck_assert_uint_eq(count_keys("app/"), is_new ? 2 : 0);
+}
+END_TEST
+
 START_TEST(revert_fails_if_someone_wrote_in_between)
 {
     struct sm_command_revert command = {.key = bytes_of("app/"), .to = put("app/a", "good")};
@@ -606,6 +632,8 @@ TEST_SUITE(versions)
     tcase_add_test(tcase, size_cap_shrinks_the_history);
     tcase_add_test(tcase, revert_undoes_a_large_recursive_delete);
     tcase_add_test(tcase, too_large_delete_leaves_a_gap_and_revert_needs_batches);
+    tcase_add_loop_test(tcase, excluded_keys_do_not_make_a_delete_too_large_from_level_15_on, 14,
+                        16);
     tcase_add_test(tcase, revert_fails_if_someone_wrote_in_between);
     tcase_add_test(tcase, revert_leaves_a_locked_key_alone);
     tcase_add_test(tcase, forget_removes_old_values_and_their_events);
