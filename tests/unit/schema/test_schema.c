@@ -244,6 +244,7 @@ START_TEST(typo_is_refused_only_in_a_new_schema)
     options = (struct schema_options){.refuses_typos = true};
     ck_assert_int_eq(try_compile(rk_bytes_of(text)),
                      unknown_keywords[_i].is_typo ? RK_INVALID : RK_OK);
+    schema_free(unknown_keywords[_i].is_typo ? NULL : schema);
     options.refuses_typos = false;
     must_compile(rk_bytes_of(text));
 }
