@@ -122,7 +122,7 @@ def test_the_proxy_says_that_it_has_not_decided_on_its_name():
         world.respond = lambda seen: (200, "{}", {})
         wait_for("the decision", lambda: pending() is None)
         own = [seen for seen in world.seen if seen.method == "PUT"]
-        check(own and not any("X-Raftkv-Relayed" in seen.headers for seen in own), "its own requests look relayed")
+        same({seen.headers["X-Raftkv-Relayed"] for seen in own}, {None}, "its own requests")
 
 
 def test_a_write_is_repeated_only_if_it_cannot_be_applied_twice():
