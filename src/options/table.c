@@ -129,14 +129,15 @@ static const struct options_row rows[] = {
              "the data directory is initialized, the membership comes from the Raft log instead."},
     {.key = "bootstrap-wait",
      .kind = OPTIONS_SWITCH,
-     .value = "majority",
+     .value = "all",
      .words = "majority|all",
      AT(bootstrap_waits_for_all),
      .help =
          "How many members of `initial-cluster` must be running with new data directories before "
-         "they bootstrap a cluster. With `all`, members that have lost their data cannot found an "
-         "empty cluster while a member that has data is down. The setting has no effect once the "
-         "cluster exists."},
+         "they bootstrap a cluster. With `majority`, members that have lost their data can found "
+         "an "
+         "empty cluster while the members that have data are down. The setting has no effect once "
+         "the cluster exists."},
     {.key = "join",
      .kind = OPTIONS_ADDRESS,
      .value = "",
@@ -334,10 +335,10 @@ static const struct options_row rows[] = {
      .value = "1GiB",
      RANGE(1 << 20, UINT32_MAX),
      AT(max_restore_size),
-     .help = "Maximum size of a backup that can be restored. The limit applies to both the "
-             "compressed and the uncompressed size. Restoring a larger backup fails with HTTP 413. "
-             "A restore needs disk space for the backup in `data-dir`, and memory for both the "
-             "current and the restored state."},
+     .help = "Maximum size of another cluster's backup that can be restored, both compressed and "
+             "uncompressed. Restoring a larger backup fails with HTTP 413. The cluster's own "
+             "backups are limited only by `max-state-size`. A restore needs disk space in "
+             "`data-dir`, and memory for both the current and the restored state."},
     {.key = "max-connections",
      .kind = OPTIONS_COUNT,
      .value = "16384",
