@@ -138,6 +138,19 @@ static parameter_set ineffective_parameters(const struct api_call *call)
     return set;
 }
 
+/* Without its guard, even a renewal would do what its client wanted to prevent. */
+static bool is_guard(const char *name)
+{
+    static const char *const guards[] = {"cas", "acquire", "release", "expect", "dry-run"};
+
+    for (size_t i = 0; i < RK_COUNT_OF(guards); i++) {
+        if (strcmp(name, guards[i]) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool check_ignored(struct api_call *call, const struct http_field *field, bool refuses,
                           struct http_response *response)
 {
@@ -147,7 +160,7 @@ static bool check_ignored(struct api_call *call, const struct http_field *field,
         parameter_is_turned_off(field->name, field->value)) {
         return true;
     }
-    if (refuses && option == NULL) {
+    if (refuses ? option == NULL : call->route->keeps_alive && is_guard(field->name)) {
         answer_text_begin(response, HTTP_STATUS_BAD_REQUEST);
         input_hints_explain_parameter(call->route, field->name, &response->body);
         return false;
@@ -282,7 +295,7 @@ static bool check_body(struct api_call *call, const struct rk_json_usage *usage,
     if (call->route->has_raw_body || rk_json_text_is_zero(call->request->body)) {
         return true;
     }
-    if (!is_strict(call, is_write)) {
+    if (!is_strict(call, is_write) || call->route->stops_harm) {
         warning_add(call, "the request body is ignored");
         return true;
     }
@@ -318,5 +331,6 @@ bool input_check_after(struct api_call *call, const struct rk_json_usage *usage,
         return true;
     }
     return (!may_read_or_write(call->route) || check_head(call, is_write, response)) &&
-           (call->request->body.size == 0 || check_body(call, usage, is_write, response));
+           (call->request->body.size == 0 || call->route->body_limit == BODY_IGNORED ||
+            check_body(call, usage, is_write, response));
 }

@@ -36,6 +36,7 @@ struct api_route {
     bool is_rescue;    /* ?stale accepts a token however long the node has been without a leader */
     bool is_heartbeat; /* the server names the protocol and the cluster in every response */
     bool keeps_alive;  /* a renewal or a heartbeat, whose unknown input only causes a warning */
+    bool stops_harm;   /* an alert's webhook may call it, so a body only causes a warning */
     bool is_self;      /* an explicit `agent` rule for PROXY_SELF_AGENT suffices too */
     /* The largest request body, in bytes. The default is BODY_IGNORED for GET, DELETE and `takes_get`. Otherwise it is
      * max-request-size with `has_raw_body`, 64 KiB with `finish_admin`, 256 KiB with `is_of_acl`, or 512 KiB. */

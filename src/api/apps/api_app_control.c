@@ -348,13 +348,13 @@ const struct api_route app_control_routes[] = {
     {.method = HTTP_PUT,
      APP_PATH("/v1/apps/abort/"),
      .needs = NEEDS_TO_WRITE(APP),
-     .has_raw_body = true, /* an alert's webhook sends one */
+     .stops_harm = true,
      .begin = abort_begin,
      CONTROL(0)},
     {.method = HTTP_POST,
      APP_PATH("/v1/apps/abort/"),
      .needs = NEEDS_TO_WRITE(APP),
-     .has_raw_body = true, /* an alert's webhook sends one */
+     .stops_harm = true,
      .begin = abort_begin,
      CONTROL(0)},
     {.method = HTTP_PUT,
@@ -365,6 +365,7 @@ const struct api_route app_control_routes[] = {
     {.method = HTTP_PUT,
      APP_PATH("/v1/apps/rollback/"),
      .needs = NEEDS_TO_WRITE(APP),
+     .stops_harm = true,
      .begin = rollback_begin,
      CONTROL(PARAMETER(version) | PARAMETER(secrets) | PARAMETER(now))},
     {.method = HTTP_GET,

@@ -221,6 +221,7 @@ const struct api_route app_freeze_routes[] = {
      FREEZE_WRITE,
      .needs = NEEDS_TO_WRITE(APP),
      .takes_message = true,
+     .stops_harm = true,
      .parameters = PARAMETERS_LOCAL | PARAMETER(pretty) | PARAMETER(ttl_ns) | PARAMETER(app_cas),
      .begin = set_begin},
     {.method = HTTP_DELETE,

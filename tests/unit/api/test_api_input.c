@@ -245,6 +245,28 @@ START_TEST(renewals_only_get_a_warning)
 }
 END_TEST
 
+START_TEST(renewal_with_a_guard_changes_nothing)
+{
+    ck_assert_uint_eq(put(CHECK, "{\"Name\":\"c\",\"TTL\":\"5s\"}")->status, 200);
+    ck_assert_uint_eq(put("/v1/agent/check/pass/c?dry-run", "")->status, 400);
+    ck_assert_uint_eq(put("/v1/agent/check/pass/c?cas=1", "")->status, 400);
+    ck_assert(get_has("/v1/agent/checks", "\"critical\""));
+    ck_assert_uint_eq(put("/v1/agent/check/pass/c?dry-run=false", "")->status, 200);
+}
+END_TEST
+
+START_TEST(webhook_may_send_a_body_only_to_stop_harm)
+{
+    static const char alert[] = "{\"status\":\"firing\"}";
+
+    ck_assert_uint_eq(put("/v1/apps/abort/none", alert)->status, 404);
+    ck_assert_uint_eq(put("/v1/apps/rollback/none", alert)->status, 404);
+    ck_assert_uint_eq(put("/v1/apps/freeze/shop", alert)->status, 200);
+    ck_assert_str_eq(header("X-Raftkv-Warning"), "the request body is ignored");
+    ck_assert_uint_eq(put("/v1/apps/promote/none", alert)->status, 400);
+}
+END_TEST
+
 START_TEST(proxy_may_register_again_what_its_clients_may_not_register)
 {
     static const struct http_field headers[] = {{PROXY_HEADER, "1"}, {PROXY_RELAYED_HEADER, "1"}};
@@ -316,6 +338,8 @@ TEST_SUITE(api_input)
     tcase_add_test(tcase, every_write_refuses_unknown_parameters_and_takes_the_common_ones);
     tcase_add_test(tcase, namespace_in_a_header_refuses_only_writes);
     tcase_add_test(tcase, renewals_only_get_a_warning);
+    tcase_add_test(tcase, renewal_with_a_guard_changes_nothing);
+    tcase_add_test(tcase, webhook_may_send_a_body_only_to_stop_harm);
     tcase_add_test(tcase, proxy_may_register_again_what_its_clients_may_not_register);
     tcase_add_test(tcase, flag_with_the_value_false_is_off);
     tcase_add_test(tcase, any_mistyped_letter_of_a_name_refuses_the_write);
