@@ -108,6 +108,8 @@ enum { KV_LIST_LIMIT_MAX = 10000 }; /* the largest ?limit */
     ROW(keep, "keep", SWITCH)                                                    \
     ROW(keep_id, "keep-id", SWITCH)                                              \
     ROW(keep_tokens, "keep-tokens", SWITCH)                                      \
+    ROW(keep_services, "keep-services", SWITCH)                                  \
+    ROW(undo, "undo", SWITCH)                                                    \
     ROW(dry_run, "dry-run", SWITCH)                                              \
     ROW(version, "version", TEXT)                                                \
     ROW(instance, "instance", TEXT)                                              \

@@ -3,7 +3,8 @@
 #include "acl/secret_prefixes.h"
 #include "acl/store.h"
 #include "base/equal.h"
-#include "registry/key.h"
+#include "registry/check.h"
+#include "registry/machines.h"
 #include "statemachine/image/image.h"
 
 static const struct {
@@ -134,7 +135,7 @@ static void count(struct backup_diff *diff, const struct rows *rows,
     uint64_t *counts = diff->counts[rows->kind];
 
     if (rows->kind == BACKUP_SECRET_PREFIXES) {
-        counts[BACKUP_REMOVED] = diff->keeps_acls ? 0 : prefixes_missing(before, after);
+        counts[BACKUP_REMOVED] = diff->keeps_prefixes ? 0 : prefixes_missing(before, after);
         counts[BACKUP_ADDED] = prefixes_missing(after, before);
         return;
     }
@@ -148,8 +149,25 @@ static void count(struct backup_diff *diff, const struct rows *rows,
     }
 }
 
-enum rk_status backup_diff_run(struct backup_diff *diff, struct backup_reader *current,
-                               struct backup_reader *restored, const char **ret_why)
+/* Notes the row's node if the row shows that it is a machine, and returns whether it is one. Checks precede their nodes, so a
+ * drain is taken for a machine's. */
+static bool is_of_machine(struct omap *machines, const struct rows *rows)
+{
+    struct registry_item item;
+
+    if (rows->type != SM_IMAGE_REGISTRY || !registry_item_read(&rows->row, &item)) {
+        return false;
+    }
+    if (registry_item_is_of_machine(&item)) {
+        omap_put(machines, &(struct omap_entry){.key = item.node});
+    }
+    return omap_find(machines->root, item.node) != NULL ||
+           (rows->kind == BACKUP_CHECKS && registry_check_is_maintenance(&item));
+}
+
+static enum rk_status rows_compare(struct backup_diff *diff, struct omap *machines,
+                                   struct backup_reader *current, struct backup_reader *restored,
+                                   const char **ret_why)
 {
     struct rows before = {.reader = current};
     struct rows after = {.reader = restored};
@@ -164,7 +182,24 @@ enum rk_status backup_diff_run(struct backup_diff *diff, struct backup_reader *c
             return status;
         }
         order = rows_order(&before, &after);
-        count(diff, order <= 0 ? &before : &after, order <= 0 ? &before.row : NULL,
-              order >= 0 ? &after.row : NULL);
+        if (!diff->keeps_machines || !((order <= 0 && is_of_machine(machines, &before)) ||
+                                       (order >= 0 && is_of_machine(machines, &after)))) {
+            count(diff, order <= 0 ? &before : &after, order <= 0 ? &before.row : NULL,
+                  order >= 0 ? &after.row : NULL);
+        }
     }
+}
+
+enum rk_status backup_diff_run(struct backup_diff *diff, struct backup_reader *current,
+                               struct backup_reader *restored, const char **ret_why)
+{
+    struct omap_heap heap;
+    struct omap machines;
+
+    omap_heap_init(&heap, 1);
+    omap_init(&machines, &heap);
+    const enum rk_status status = rows_compare(diff, &machines, current, restored, ret_why);
+    omap_clear(&machines);
+    omap_heap_done(&heap);
+    return status;
 }

@@ -1,7 +1,7 @@
 /* backup_diff.h -- finds what a restore would change, by comparing the backup with one of the current state.
  *
  * Indexes and remaining lifetimes are not compared, because a restore changes those of every item.
- * Thread: any. Memory does not depend on the size of the backups. */
+ * Thread: any. Memory grows only with the machines' names. */
 #ifndef RK_BACKUP_BACKUP_DIFF_H
 #define RK_BACKUP_BACKUP_DIFF_H
 
@@ -33,7 +33,9 @@ enum backup_kind {
 };
 
 struct backup_diff {
-    bool keeps_acls; /* the restore leaves the current ACL objects and secret prefixes in place */
+    bool keeps_acls; /* the restore leaves the current ACL objects in place */
+    bool keeps_prefixes;
+    bool keeps_machines; /* see registry/machines.h */
     /* Receives each key that differs, in key order. The bytes are valid during the call. */
     void (*on_key)(void *context, enum backup_change change, struct rk_bytes key);
     void *context;

@@ -17,6 +17,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 
 #include "base/limits.h"
 #include "base/status.h"
@@ -35,7 +36,15 @@ struct backup_about {
     uint64_t made_ms;                     /* Unix time on that node */
     bool is_wrapped;                      /* in Consul's archive */
     struct key_id key;                    /* that encrypts the contents (backup_seal.h) */
+    /* It was taken before a restore that replaced the ACL objects, or the machines, so it brings them back. */
+    bool undoes_tokens;
+    bool undoes_services;
 };
+
+static inline bool backup_is_of_cluster(const struct backup_about *about, const char *cluster_id)
+{
+    return cluster_id[0] != '\0' && strcmp(about->cluster_id, cluster_id) == 0;
+}
 
 /* --- writing --- */
 
@@ -101,7 +110,8 @@ struct backup_summary {
     uint64_t tokens_count;
     uint64_t ttls_count;     /* keys with a TTL */
     uint64_t services_count; /* instances */
-    uint32_t feature_level;  /* level of the cluster that was saved */
+    bool has_acls;
+    uint32_t feature_level; /* level of the cluster that was saved */
     uint64_t tombstones_count;
     uint64_t records_count;
     uint64_t restored_count;  /* number of records that a restore applies */

@@ -68,14 +68,22 @@ static enum rk_status take_text(const struct rk_json_value *value, char *ret, si
     return status;
 }
 
+static bool is_true(const struct rk_json_value *value)
+{
+    return value->kind == RK_JSON_BOOL && *value->text.data == 't';
+}
+
 static enum rk_status take_members(struct backup_about *about, const struct rk_json_value *object)
 {
-    enum { CLUSTER_ID, NODE, MADE_MS, KEY, FINGERPRINT, COUNT };
-    static const char *const names[COUNT] = {"cluster_id", "node", "made_ms", "key",
-                                             "key_fingerprint"};
+    enum { CLUSTER_ID, NODE, MADE_MS, KEY, FINGERPRINT, TOKENS, SERVICES, COUNT };
+    static const char *const names[COUNT] = {
+        "cluster_id",      "node",          "made_ms",        "key",
+        "key_fingerprint", "undoes_tokens", "undoes_services"};
     struct rk_json_value values[COUNT];
 
     rk_json_pick(object, names, COUNT, values);
+    about->undoes_tokens = is_true(&values[TOKENS]);
+    about->undoes_services = is_true(&values[SERVICES]);
     enum rk_status status =
         take_text(&values[CLUSTER_ID], about->cluster_id, sizeof(about->cluster_id));
     if (status == RK_OK) {

@@ -113,6 +113,7 @@ static void sum_up(const struct backup_reader *reader, const struct sm_image_sum
     ret->tokens_count = image->counts[SM_IMAGE_TOKENS];
     ret->ttls_count = image->counts[SM_IMAGE_TTLS];
     ret->services_count = image->services_count;
+    ret->has_acls = image->has_acls;
     ret->feature_level = image->feature_level;
 }
 

@@ -38,6 +38,10 @@ static void append_about(const struct backup_about *about, struct rk_buf *buf)
     rk_json_member_text(&json, "cluster_id", about->cluster_id);
     rk_json_member_text(&json, "node", about->node);
     rk_json_member_u64(&json, "made_ms", about->made_ms);
+    if (about->undoes_tokens || about->undoes_services) {
+        rk_json_member_bool(&json, "undoes_tokens", about->undoes_tokens);
+        rk_json_member_bool(&json, "undoes_services", about->undoes_services);
+    }
     if (about->key.number != 0) {
         rk_json_member_u64(&json, "key", about->key.number);
         rk_json_member_u64(&json, "key_fingerprint", about->key.fingerprint);

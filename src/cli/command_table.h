@@ -451,9 +451,12 @@
       cmd_snapshot_inspect, "FILE | -",                                                            \
       "Verify a backup file and summarize its contents, without contacting a node.")               \
     X("snapshot", "restore", 1, 1,                                                                 \
-      ARGS_LIST(ARGS_ENCRYPTION_KEY_FILE, ARGS_TIMEOUT, ARGS_KEEP_TOKENS, ARGS_DRY_RUN, ARGS_YES), \
-      cmd_snapshot_restore, "FILE | - [--keep-tokens] [--dry-run | --yes] [--timeout TIME]",       \
-      "Replace the entire state of the cluster with a backup.")                                    \
+      ARGS_LIST(ARGS_ENCRYPTION_KEY_FILE, ARGS_TIMEOUT, ARGS_KEEP_TOKENS, ARGS_NO_KEEP_TOKENS,     \
+                ARGS_KEEP_SERVICES, ARGS_NO_KEEP_SERVICES, ARGS_NO_UNDO, ARGS_DRY_RUN, ARGS_YES),  \
+      cmd_snapshot_restore,                                                                        \
+      "FILE | - [--keep-tokens | --no-keep-tokens] [--keep-services | --no-keep-services] "        \
+      "[--no-undo] [--dry-run | --yes] [--timeout TIME]",                                          \
+      "Replace the cluster's data with a backup.")                                                 \
     X("snapshot", "save", 1, 1, ARGS_LIST(ARGS_ENCRYPTION_KEY_FILE, ARGS_STALE, ARGS_CONSISTENT),  \
       cmd_snapshot_save, "FILE | - [--stale | --consistent]",                                      \
       "Save a backup of the entire state of the cluster.")                                         \

@@ -274,9 +274,11 @@
            "Leave a key that `kv revert` rolled back alone until its file changes, apply the "     \
            "rest, and exit with status 3. This is the default. The flag also makes the sync fail " \
            "if the history is off.")                                                               \
+    SWITCH(KEEP_SERVICES, "keep-services",                                                         \
+           "Keep the instances that registered through `/v1/agent`, even if the backup is from "   \
+           "another cluster.")                                                                     \
     SWITCH(KEEP_TOKENS, "keep-tokens",                                                             \
-           "Keep the cluster's current tokens and other ACL objects instead of restoring those "   \
-           "in the backup.")                                                                       \
+           "Keep the tokens and other ACL objects, even if the backup is from another cluster.")   \
     SWITCH(KEYS_ONLY, "keys-only", "Print only the keys whose values match.", .letter = 'l')       \
     VALUE(KILL_TIMEOUT, "kill-timeout", "TIME", TIME, kill_timeout_ms,                             \
           "Time between SIGTERM and SIGKILL when raftkv stops the command. With 0s, SIGKILL "      \
@@ -346,6 +348,12 @@
     SWITCH(NO_KEEP_ROLLBACKS, "no-keep-rollbacks",                                                 \
            "Also overwrite the keys whose last write was a revert.",                               \
            .conflicts = ARGS_LIST(ARGS_KEEP_ROLLBACKS))                                            \
+    SWITCH(NO_KEEP_SERVICES, "no-keep-services",                                                   \
+           "Replace all instances with those in the backup.",                                      \
+           .conflicts = ARGS_LIST(ARGS_KEEP_SERVICES))                                             \
+    SWITCH(NO_KEEP_TOKENS, "no-keep-tokens",                                                       \
+           "Replace the tokens and other ACL objects with those in the backup.",                   \
+           .conflicts = ARGS_LIST(ARGS_KEEP_TOKENS))                                               \
     SWITCH(NO_POLICIES, "no-policies", "Detach all policies.")                                     \
     SWITCH(NO_PROTECT_HOTFIXES, "no-protect-hotfixes",                                             \
            "Also overwrite or delete the keys that were written outside a sync.",                  \
@@ -363,6 +371,8 @@
            .conflicts = ARGS_LIST(ARGS_STRICT),                                                    \
            USES(IN("kv copy",                                                                      \
                    "Copy even if that breaks an app, or if an `--exclude` matches nothing.")))     \
+    SWITCH(NO_UNDO, "no-undo",                                                                     \
+           "Do not save the present state first, so that the restore cannot be undone.")           \
     VALUE(                                                                                         \
         NODE, "node", "NODE", NODE, node,                                                          \
         "Catalog node that the instance belongs to (default: this machine's name).",               \

@@ -3,6 +3,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
@@ -15,6 +16,7 @@
 #include "base/min.h"
 #include "storage/files.h"
 
+#define UNDO_NAME "before-restore"
 #define NAME_TIME "%Y%m%dT%H%M%SZ"
 
 enum {
@@ -38,7 +40,7 @@ const char *backup_folder_path(const struct backup_folder *folder, uint64_t made
     (void)gmtime_r(&made_s, &parts);
     (void)strftime(start, sizeof(start), NAME_TIME, &parts);
     if (snprintf(ret, PATH_MAX, "%s/%s-%s-%s-%.8s.rkb", folder->path,
-                 folder->is_undo ? "before-restore" : "raftkv", start, folder->about.node,
+                 folder->is_undo ? UNDO_NAME : "raftkv", start, folder->about.node,
                  folder->about.cluster_id) >= PATH_MAX) {
         ret[0] = '\0';
     }
@@ -243,6 +245,49 @@ bool backup_folder_verify(const struct backup_folder *folder, uint64_t made_ms,
     return verify(folder, backup_folder_path(folder, made_ms, path), ret);
 }
 
+static bool is_plaintext(const struct backup_folder *folder, int fd)
+{
+    struct source source = {.folder = folder, .fd = fd};
+    struct backup_reader *reader = NULL;
+    const char *why = NULL;
+    const bool has_no_key = backup_open(source_read, &source, UINT64_MAX, &reader, &why) == RK_OK &&
+                            backup_reader_about(reader)->key.number == 0;
+
+    backup_reader_free(reader);
+    return has_no_key;
+}
+
+void backup_folder_sweep(const struct backup_folder *folder)
+{
+    const uint64_t life_ms = folder->keep_count * folder->interval_ms;
+    DIR *entries = opendir(folder->path);
+    struct stat file;
+
+    if (entries == NULL) {
+        return;
+    }
+    for (const struct dirent *it = readdir(entries); it != NULL; it = readdir(entries)) {
+        const bool is_draft = fnmatch(".*.part", it->d_name, 0) == 0; /* a crash has left it */
+        if (!is_draft && fnmatch(UNDO_NAME "-*.rkb", it->d_name, 0) != 0) {
+            continue;
+        }
+        const int fd = openat(dirfd(entries), it->d_name, O_RDONLY | O_CLOEXEC);
+        if (fd < 0) {
+            continue;
+        }
+        const bool is_expired =
+            is_draft || (fstat(fd, &file) == 0 &&
+                         (uint64_t)file.st_mtime * 1000 + life_ms <= folder->about.made_ms);
+        if ((is_expired || (folder->about.key.number != 0 && is_plaintext(folder, fd))) &&
+            unlinkat(dirfd(entries), it->d_name, 0) == 0) {
+            rk_log(RK_LOG_INFO, "backup", "deleted", RK_TEXT("path", it->d_name),
+                   RK_TEXT("reason", is_expired ? "backup-keep" : "plaintext"), RK_END);
+        }
+        (void)close(fd);
+    }
+    (void)closedir(entries);
+}
+
 static int contents_write(const struct backup_folder *folder, struct backup_writer *writer,
                           FILE *file)
 {
@@ -305,7 +350,8 @@ int backup_folder_store(const struct backup_folder *folder, const struct sm_root
         return errno;
     }
     (void)unlink(draft); /* a crash may have left it */
-    const uint64_t size = folder->state_size + (folder->is_extra ? next_size(folder) : 0);
+    const uint64_t size =
+        folder->state_size + (folder->is_extra && !folder->is_undo ? next_size(folder) : 0);
     int error = shortfall(folder, size, displaceable_size(folder)) > 0
                     ? ENOSPC
                     : file_write(folder, root, draft);

@@ -14,7 +14,7 @@ struct backup_folder {
     uint32_t keep_count;
     uint64_t interval_ms;
     bool is_undo; /* selects the files before-restore-TIME-NODE-CLUSTER.rkb instead */
-    /* A restore causes this backup, so it displaces none and leaves room for the next. */
+    /* A restore causes this backup, so it displaces none. The one after a restore also leaves room for the next. */
     bool is_extra;
     _Atomic uint64_t *progress; /* rises with each block that is written or verified */
     struct backup_about about;  /* of a backup that would be taken now */
@@ -39,5 +39,9 @@ int backup_folder_store(const struct backup_folder *folder, const struct sm_root
 /* Deletes expired backups, and up to two more if the next one would lack room. Call it after a backup was stored.
  * Returns 0 or an errno. */
 int backup_folder_prune(const struct backup_folder *folder);
+
+/* Deletes the files from before a restore that lie in the data directory at `folder->path`, of any node and cluster, if they
+ * have expired, or are plaintext while the node encrypts. */
+void backup_folder_sweep(const struct backup_folder *folder);
 
 #endif

@@ -500,6 +500,7 @@ struct gateway *gateway_new(const struct options *options, struct node *node,
                             struct root_board *board)
 {
     struct gateway *gateway = rk_heap_zalloc(1, sizeof(*gateway));
+    (void)sem_init(&gateway->undo.wake, 0, 0);
 
     gateway->options = options;
     gateway->node = node;

@@ -11,6 +11,7 @@
 #include "base/heap.h"
 #include "base/log.h"
 #include "server/gateway_internal.h"
+#include "snapshots/restore_source.h"
 #include "storage/spool.h"
 
 enum { UPLOADS_MAX = 4, LOGGED_WARNINGS_MAX = 100, REPORT_SIZE_MAX = 4 << 20 };
@@ -66,6 +67,14 @@ static bool sink_write(struct http_sink *sink, const uint8_t *data, size_t size)
         return fail(restore, 500,
                     "The backup was not restored: this node could not write it to disk");
     }
+    const uint64_t limit = loop->gateway->options->max_restore_size;
+    if (spool_size(restore->spool) > limit && spool_size(restore->spool) - size <= limit &&
+        restore_source_is_foreign(restore->spool, loop->view.cluster_id)) {
+        restore->sink.fault_code = ERROR_BACKUP_TOO_LARGE;
+        return fail(restore, 413,
+                    "The backup was not restored: it is too large for max-restore-size, and is "
+                    "not from this cluster");
+    }
     return true;
 }
 
@@ -87,8 +96,11 @@ struct http_sink *gateway_restore_sink(void *context, const struct http_request 
         return NULL;
     }
     struct restore_sink *restore = rk_heap_zalloc(1, sizeof(*restore));
-    restore->sink = (struct http_sink){
-        .size_max = options->max_restore_size, .write = sink_write, .close = sink_close};
+    /* The cluster's own backup may have any size that a state within max-state-size can give it. */
+    restore->sink =
+        (struct http_sink){.size_max = options->max_restore_size + 2 * options->max_state_size,
+                           .write = sink_write,
+                           .close = sink_close};
     restore->loop = loop;
     restore->sink.fault_code = gateway_acl_refusal(loop, request);
     restore->is_refused = restore->sink.fault_code != ERROR_NONE;
@@ -110,8 +122,17 @@ struct restore_undo *gateway_restore_undo(struct gateway *gateway)
     return &gateway->undo;
 }
 
+static enum restore_choice choice_of(const struct api_parameters *parameters, parameter_set one,
+                                     bool keeps)
+{
+    return (parameters->given & one) == 0 ? RESTORE_BY_ORIGIN
+           : keeps                        ? RESTORE_KEEP
+                                          : RESTORE_REPLACE;
+}
+
 bool gateway_restore_begin(struct call *call, struct http_sink *sink)
 {
+    const struct api_parameters *given = &call->api.parameters;
     struct restore_sink *restore = (struct restore_sink *)(void *)sink;
     struct restore_call *state = rk_heap_zalloc(1, sizeof(*state));
     struct root_board *board = call->loop->gateway->board;
@@ -120,8 +141,11 @@ bool gateway_restore_begin(struct call *call, struct http_sink *sink)
     root_release(board, call->loop->slots_first);
     call->request.restore = &state->request;
     call->request.restore->spool = restore->spool;
-    call->request.restore->keeps_tokens = call->api.parameters.keep_tokens;
-    if (call->loop->gateway->options->backup_dir[0] != '\0') {
+    memcpy(state->request.cluster_id, call->loop->view.cluster_id,
+           sizeof(state->request.cluster_id));
+    state->request.tokens = choice_of(given, PARAMETER(keep_tokens), given->keep_tokens);
+    state->request.services = choice_of(given, PARAMETER(keep_services), given->keep_services);
+    if (given->undo || (given->given & PARAMETER(undo)) == 0) {
         call->request.restore->undo = &call->loop->gateway->undo;
     }
     restore->spool = NULL;
@@ -165,9 +189,13 @@ static void report_fill(struct report *report, const struct call *call, const st
     }
     if (root->acl_index > 0 && call->loop->guard == NULL) {
         report_add(report, "the ACLs are not enforced, because this node has acl = off");
-    } else if (root->acl_index == 0 && restore->request.keeps_tokens) {
+    } else if (root->acl_index == 0 && restore->request.backup_has_acls) {
         report_add(report,
                    "any ACLs in the backup were dropped, and the cluster has none of its own");
+    }
+    if (restore->request.lacks_level) {
+        report_add(report, "the cluster is below feature level 15, so the instances are those of "
+                           "the backup, and the ACL objects stay if it has none");
     }
     report->after = protections_new(root, rk_wall_ms());
     protections_compare(restore->before, report->after, report_add, report);
@@ -185,10 +213,8 @@ static void note_add(void *context, const char *sentence)
 
 static void notes_fill(struct report *report, const struct call *call)
 {
-    const struct options *options = call->loop->gateway->options;
     const struct client_restore *request = call->request.restore;
-    char sentence[OPTIONS_PATH_SIZE + 512];
-    char cause[128];
+    char sentence[PATH_MAX + 256];
 
     if (report->after != NULL) {
         protections_list_losses(restore_of(call)->before, report->after, note_add, report);
@@ -197,17 +223,17 @@ static void notes_fill(struct report *report, const struct call *call)
         note_add(report, "this cluster's fencing tokens are lower than the backup's; see \"Fencing "
                          "tokens after a recovery\" in the manual");
     }
-    if (request->undo_file[0] != '\0') {
-        (void)snprintf(sentence, sizeof(sentence), "to undo this, restore %s/%s from node %s",
-                       options->backup_dir, request->undo_file, options->node_id);
-        note_add(report, sentence);
-    } else if (request->undo != NULL) {
-        (void)snprintf(sentence, sizeof(sentence),
-                       "warning: node %s could not store the replaced state in %s: %s",
-                       options->node_id, options->backup_dir,
-                       request->undo_error != 0
-                           ? strerror_r(request->undo_error, cause, sizeof(cause))
-                           : "the disk does not respond");
+    if (request->tokens == RESTORE_KEEP && request->backup_has_acls) {
+        note_add(report, "the present ACL objects were kept; --no-keep-tokens (keep-tokens=false) "
+                         "restores those of the backup");
+    }
+    if (request->services == RESTORE_KEEP) {
+        note_add(report, "the instances that registered through /v1/agent were kept; "
+                         "--no-keep-services (keep-services=false) restores those of the backup");
+    }
+    if (request->undo != NULL) {
+        (void)snprintf(sentence, sizeof(sentence), "to undo this, restore %s from node %s",
+                       request->undo_path, call->loop->gateway->options->node_id);
         note_add(report, sentence);
     }
 }

@@ -1,18 +1,23 @@
 #include "server/scheduled_backups.h"
 
+#include <errno.h>
 #include <limits.h>
-#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
 #include "base/clock.h"
 #include "base/heap.h"
 #include "base/log.h"
+#include "base/min.h"
 #include "base/thread.h"
+#include "base/time_units.h"
 #include "server/backup_folder.h"
 
 enum {
-    PAUSE_NS = 100 * 1000 * 1000,
+    UNDO_RETRY_MS = 5,
+    SWEEP_INTERVAL_MS = 60000,
+    PAUSE_MS = 100,
     CHECK_INTERVAL_MS = 1000,
     RETRY_FACTOR = 20, /* the pause after a failed attempt, as a multiple of its duration */
 };
@@ -35,8 +40,9 @@ struct scheduled_backups {
 
 static struct backup_folder folder_of(const struct scheduled_backups *backups)
 {
+    const bool has_dir = backups->options->backup_dir[0] != '\0';
     struct backup_folder folder = {
-        .path = backups->options->backup_dir,
+        .path = has_dir ? backups->options->backup_dir : backups->options->data_dir,
         .keep_count = backups->options->backup_keep,
         .interval_ms = backups->options->backup_interval_ms,
         .progress = &backups->undo->progress,
@@ -105,7 +111,7 @@ static uint64_t check(struct scheduled_backups *backups)
 
     node_view_copy(backups->node, &backups->view);
     if (!backups->view.is_current) {
-        return 0;
+        return PAUSE_MS;
     }
     struct backup_folder folder = folder_of(backups);
     newest_find(backups, &folder);
@@ -124,45 +130,71 @@ static uint64_t check(struct scheduled_backups *backups)
            (backups->upkeep->backup_error != 0 ? RETRY_FACTOR * (rk_monotonic_ms() - began_ms) : 0);
 }
 
-/* Stores the current state if a restore waits for that. Two files of the same second would have the same name. */
-static void undo_store(struct scheduled_backups *backups)
+/* Stores the current state if a restore waits for that. Returns false if it must be called again soon: two files of the same
+ * second would have the same name, and a follower may not have applied the start of the restore yet. */
+static bool undo_store(struct scheduled_backups *backups)
 {
     struct restore_undo *undo = backups->undo;
-    const uint64_t id = undo->wanted;
-    char path[PATH_MAX];
+    const uint64_t number = undo->wanted;
+    const raft_index begin_index = undo->begin_index;
 
-    if (id == 0 || id == undo->done || rk_wall_ms() / 1000 == backups->undo_made_ms / 1000) {
-        return;
+    if (number == 0 || number == undo->done) {
+        return true;
     }
     node_view_copy(backups->node, &backups->view);
     struct backup_folder folder = folder_of(backups);
-    folder.is_undo = folder.is_extra = true;
-    backups->undo_made_ms = folder.about.made_ms;
     const struct sm_root *root = root_acquire(backups->board, backups->slot);
-    folder.about.id = (struct raft_entry_id){.term = root->last_term, .index = root->last_applied};
-    undo->error = backup_folder_store(&folder, root);
+    const bool is_ready = begin_index != 0
+                              ? root->last_applied >= begin_index
+                              : folder.about.made_ms / 1000 != backups->undo_made_ms / 1000;
+    if (is_ready && (begin_index == 0 || root->restored_index < begin_index)) {
+        backups->undo_made_ms = begin_index != 0 ? backups->undo_made_ms : folder.about.made_ms;
+        folder.is_undo = folder.is_extra = true;
+        folder.about.made_ms = backups->undo_made_ms;
+        folder.about.id = (struct raft_entry_id){root->last_term, root->last_applied};
+        folder.about.undoes_tokens = undo->undoes_tokens;
+        folder.about.undoes_services = undo->undoes_services;
+        undo->error = backup_folder_store(&folder, root);
+        undo->index = root->last_applied;
+    }
     root_release(backups->board, backups->slot);
-    if (undo->error == 0) {
-        (void)backup_folder_path(&folder, folder.about.made_ms, path);
-        (void)snprintf(undo->file, sizeof(undo->file), "%s", strrchr(path, '/') + 1);
+    if (is_ready && begin_index == 0 && undo->error == 0) {
+        char path[PATH_MAX];
+        if (realpath(backup_folder_path(&folder, folder.about.made_ms, path), undo->path) == NULL) {
+            undo->error = errno;
+        }
         (void)backup_folder_prune(&folder); /* the next backup reports a failure */
     }
-    undo->done = id;
+    if (is_ready) {
+        undo->done = number;
+    }
+    return is_ready;
 }
 
 static void *run(void *context)
 {
     struct scheduled_backups *backups = context;
-    uint64_t due_ms = 0;
+    uint64_t due_ms = backups->options->backup_dir[0] != '\0' ? 0 : UINT64_MAX;
+    uint64_t sweep_due_ms = 0;
 
     while (!backups->is_stopping) {
         backups->upkeep->backup_turned_ms = rk_monotonic_ms();
-        undo_store(backups);
-        if (rk_monotonic_ms() >= due_ms) {
+        const bool is_undo_due = !undo_store(backups);
+        if (!is_undo_due && rk_monotonic_ms() >= due_ms) {
             const uint64_t pause_ms = check(backups);
             due_ms = rk_monotonic_ms() + pause_ms;
         }
-        (void)nanosleep(&(struct timespec){.tv_nsec = PAUSE_NS}, NULL);
+        if (rk_monotonic_ms() >= sweep_due_ms) {
+            struct backup_folder folder = folder_of(backups);
+            folder.path = backups->options->data_dir;
+            backup_folder_sweep(&folder);
+            sweep_due_ms = rk_monotonic_ms() + SWEEP_INTERVAL_MS;
+        }
+        const uint64_t until_ms =
+            is_undo_due ? rk_monotonic_ms() + UNDO_RETRY_MS : rk_min_u64(due_ms, sweep_due_ms);
+        const struct timespec until = {.tv_sec = (time_t)(until_ms / 1000),
+                                       .tv_nsec = (long)(until_ms % 1000 * NS_PER_MS)};
+        (void)sem_clockwait(&backups->undo->wake, CLOCK_MONOTONIC, &until);
     }
     return NULL;
 }
@@ -171,9 +203,6 @@ struct scheduled_backups *scheduled_backups_start(const struct options *options,
                                                   struct root_board *board, uint32_t slot,
                                                   struct restore_undo *undo)
 {
-    if (options->backup_dir[0] == '\0') {
-        return NULL;
-    }
     struct scheduled_backups *backups = rk_heap_zalloc(1, sizeof(*backups));
     backups->options = options;
     backups->node = node;
@@ -189,6 +218,7 @@ void scheduled_backups_stop(struct scheduled_backups *backups)
 {
     if (backups != NULL) {
         backups->is_stopping = true;
+        (void)sem_post(&backups->undo->wake);
         (void)pthread_join(backups->thread, NULL);
         rk_heap_free(backups);
     }

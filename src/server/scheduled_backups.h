@@ -1,4 +1,4 @@
-/* scheduled_backups.h -- the thread that keeps a recent backup in backup-dir.
+/* scheduled_backups.h -- the thread that keeps a recent backup in backup-dir, and stores the state that a restore replaces.
  *
  * The schedule follows from the files, so it survives restarts. The results go into struct rk_upkeep.
  *
@@ -13,7 +13,7 @@
 
 struct scheduled_backups;
 
-/* Returns NULL without backup-dir. All arguments are borrowed, and nothing else may use `slot` of the board. */
+/* All arguments are borrowed, and nothing else may use `slot` of the board. */
 struct scheduled_backups *scheduled_backups_start(const struct options *options, struct node *node,
                                                   struct root_board *board, uint32_t slot,
                                                   struct restore_undo *undo);

@@ -12,12 +12,14 @@ _Static_assert((int)RESTORE_PIECE_SIZE + (int)SM_IMAGE_RECORD_SIZE_MAX + (int)RE
                    (int)RESTORE_PIECE_SIZE_MAX,
                "a piece has room for the record that ends it");
 
-struct restore_source *restore_source_new(struct spool *spool, uint64_t unpacked_max)
+struct restore_source *restore_source_new(struct spool *spool, uint64_t unpacked_max,
+                                          const char *cluster_id)
 {
     struct restore_source *source = rk_heap_zalloc(1, sizeof(*source));
 
     source->spool = spool;
     source->unpacked_max = unpacked_max;
+    memcpy(source->cluster_id, cluster_id, sizeof(source->cluster_id));
     return source;
 }
 
@@ -30,11 +32,31 @@ void restore_source_free(struct restore_source *source)
     }
 }
 
+bool restore_source_is_foreign(struct spool *spool, const char *cluster_id)
+{
+    struct backup_reader *reader = NULL;
+    const char *why = NULL;
+    const enum rk_status status = backup_open(spool_read, spool, UINT64_MAX, &reader, &why);
+    const bool is_foreign = status == RK_OK
+                                ? !backup_is_of_cluster(backup_reader_about(reader), cluster_id)
+                                : status != RK_CONFLICT;
+
+    backup_reader_free(reader);
+    return is_foreign;
+}
+
 enum rk_status restore_source_check(struct restore_source *source)
 {
+    if (!restore_source_is_foreign(source->spool, source->cluster_id)) {
+        source->unpacked_max = UINT64_MAX;
+    }
     const enum rk_status status = backup_verify(spool_read, source->spool, source->unpacked_max,
                                                 &source->summary, &source->why);
 
+    if (status == RK_TOO_LARGE) {
+        source->why = "it is too large for max-restore-size once it is uncompressed, and is not "
+                      "from this cluster";
+    }
     return status == RK_CONFLICT ? RK_NOT_FOUND : status; /* the encryption key is missing */
 }
 

@@ -15,14 +15,19 @@
 struct restore_source {
     struct spool *spool;
     uint64_t unpacked_max;
+    char cluster_id[BACKUP_CLUSTER_SIZE];
     struct backup_summary summary; /* set by restore_source_check() */
     const char *why;               /* borrowed: what is wrong with it; NULL: nothing was found */
     struct backup_reader *reader;
 };
 
 /* Takes ownership of `spool`. */
-struct restore_source *restore_source_new(struct spool *spool, uint64_t unpacked_max);
+struct restore_source *restore_source_new(struct spool *spool, uint64_t unpacked_max,
+                                          const char *cluster_id);
 void restore_source_free(struct restore_source *source); /* NULL is allowed */
+
+/* Needs only the start of the upload. Returns false for a backup of this cluster, or one whose encryption key is missing. */
+bool restore_source_is_foreign(struct spool *spool, const char *cluster_id);
 
 /* Validates the whole backup before any of it enters the Raft log. Errors: RK_NOT_FOUND (its encryption key),
  * RK_INVALID, RK_CORRUPT, RK_TOO_LARGE (see source->why), RK_IO. */

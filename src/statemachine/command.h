@@ -289,11 +289,19 @@ struct sm_command_node {
  * level, because every member must be able to read the log. */
 enum { SM_RESTORE_TYPE_MAX = 18 };
 #define SM_RESTORE_RECORDS_MAX (UINT64_C(1) << 40)
+/* These need feature level 15. */
+enum sm_restore_option {
+    SM_RESTORE_KEEPS_SERVICES = 1, /* the present machines stay (registry/machines.h) */
+    SM_RESTORE_JOINS_PREFIXES = 2, /* the present secret prefixes stay, even if the tokens go */
+    SM_RESTORE_MAY_END_ACLS = 4,   /* the present ACL objects go, even if the backup has none */
+    SM_RESTORE_OPTIONS = 7,
+};
 struct sm_command_restore {
     uint64_t id;          /* random; the same in all steps of one restore */
     uint64_t number;      /* begin: the record count; record: its number, from 1 */
     uint64_t digest;      /* begin: the digest of all records */
     uint32_t level;       /* BEGIN_N: the backup's feature level */
+    uint16_t options;     /* BEGIN_N: enum sm_restore_option */
     uint8_t record_type;  /* record: an enum sm_image_type */
     struct rk_bytes body; /* record: its body */
 };

@@ -206,6 +206,10 @@ void sm_ties_lose(void *context, const struct registry_item *check);
 /* The same for the sessions of a deregistered node. A member stays in the catalog and keeps its sessions. */
 void sm_ties_lose_node(struct sm *sm, struct rk_bytes node);
 void sm_ties_end_lost(struct sm *sm, const struct sm_place *place);
+/* These two replace sm_ties_lose() and sm_ties_lose_node() while a restore builds `sm`, and leave the sessions to the leader's
+ * expiry. A session that the state `present` still has is known to have outlived its host. */
+void sm_ties_expire(void *context, const struct registry_item *check);
+void sm_ties_expire_node(struct sm *sm, struct rk_bytes node, const struct sm *present);
 
 /* sm_restore.c: restores from backups. */
 /* Called before each entry. Aborts a restore unless the entry is its next step. `command` may be NULL. */

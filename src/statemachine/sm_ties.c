@@ -189,6 +189,33 @@ void sm_ties_lose_node(struct sm *sm, struct rk_bytes node)
     }
 }
 
+static void tied_expire(struct sm *sm, const struct registry_key *ties, const struct sm *spared)
+{
+    for (struct rk_bytes tie = registry_key_bytes(ties);
+         tie_next(sm, registry_key_bytes(ties), tie, &tie);) {
+        const struct rk_uuid id = session_of(tie);
+        if (spared == NULL || !sm_session_exists(spared, &id)) {
+            sm_session_set_overdue(sm, &id);
+        }
+    }
+}
+
+void sm_ties_expire(void *context, const struct registry_item *check)
+{
+    struct registry_key ties;
+
+    ties_of(&ties, check->node, check->id);
+    tied_expire(context, &ties, NULL);
+}
+
+void sm_ties_expire_node(struct sm *sm, struct rk_bytes node, const struct sm *present)
+{
+    struct registry_key ties;
+
+    ties_of_node(&ties, node);
+    tied_expire(sm, &ties, present);
+}
+
 /* The sessions that an entry has ended. */
 struct endings {
     uint64_t locks_before;

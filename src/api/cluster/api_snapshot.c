@@ -60,6 +60,7 @@ static void refuse(enum rk_status status, const char *why, struct http_response 
     if (why != NULL) { /* the contract knows one status for an archive that is none */
         const enum error_code code = status == RK_TOO_LARGE   ? ERROR_BACKUP_TOO_LARGE
                                      : status == RK_NOT_FOUND ? ERROR_BACKUP_KEY_MISSING
+                                     : status == RK_FULL      ? ERROR_UNDO_NOT_SAVED
                                      : status == RK_BEHIND    ? ERROR_FEATURE_LEVEL_TOO_LOW
                                                               : ERROR_NONE;
         answer_error(response, status == RK_TOO_LARGE ? 413 : 500, code,
@@ -97,6 +98,9 @@ static void snapshot_put_finish(enum rk_status status, const char *why, raft_ind
     refuse(status, why, response);
 }
 
+#define RESTORE_PARAMETERS \
+    (PARAMETERS_LOCAL | PARAMETER(keep_tokens) | PARAMETER(keep_services) | PARAMETER(undo))
+
 const struct api_route snapshot_routes[] = {
     {.method = HTTP_GET,
      .path = "/v1/snapshot",
@@ -107,14 +111,14 @@ const struct api_route snapshot_routes[] = {
     {.method = HTTP_PUT,
      .path = "/v1/snapshot",
      .needs = NEEDS(ACL, WRITE),
-     .parameters = PARAMETERS_LOCAL | PARAMETER(keep_tokens),
+     .parameters = RESTORE_PARAMETERS,
      .begin = snapshot_put_begin,
      .finish_restore = snapshot_put_finish},
     /* Consul would ignore ?keep-tokens, but it rejects this path. */
     {.method = HTTP_PUT,
      .path = "/v1/snapshot/restore",
      .needs = NEEDS(ACL, WRITE),
-     .parameters = PARAMETERS_LOCAL | PARAMETER(keep_tokens),
+     .parameters = RESTORE_PARAMETERS,
      .begin = snapshot_put_begin,
      .finish_restore = snapshot_put_finish},
     {.path = NULL},

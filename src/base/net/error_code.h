@@ -42,6 +42,7 @@
     X(ERROR_IRREVERSIBLE_DELETE, "irreversible-delete", 0)           \
     X(ERROR_BACKUP_TOO_LARGE, "backup-too-large", 0)                 \
     X(ERROR_BACKUP_KEY_MISSING, "backup-key-missing", 0)             \
+    X(ERROR_UNDO_NOT_SAVED, "undo-not-saved", 0)                     \
     X(ERROR_INVALID_SESSION, "invalid-session", 0)                   \
     X(ERROR_NO_LEADER, "no-leader", 0)                               \
     X(ERROR_NODE_UNAVAILABLE, "node-unavailable", 0)                 \

@@ -262,17 +262,26 @@ enum cli_exit cmd_snapshot_save(struct cli *cli, const struct args *args)
 
 /* --- restore --- */
 
-/* Scripts need no --yes. One that was started at a terminal and redirects its errors would wait at a question that
- * nobody sees. */
+/* Scripts need no --yes, unless they would overwrite data with that of another cluster. One that was started at a terminal and
+ * redirects its errors would wait at a question that nobody sees. */
 static bool is_confirmed(const struct cli *cli, const struct args *args, struct backup_disk *disk,
-                         const struct backup_summary *summary)
+                         const struct backup_summary *summary, const struct restore_plan *plan)
 {
-    if (args_has(args, ARGS_YES) || !confirm_is_possible(cli) ||
-        terminal_behind(cli->err) == NULL) {
+    if (args_has(args, ARGS_YES)) {
         return true;
     }
-    (void)restore_preview(cli, args, disk, summary);
-    return confirm_ask(cli, args, "Replace all data in the cluster? This cannot be reverted.");
+    if (confirm_is_possible(cli) && terminal_behind(cli->err) != NULL) {
+        (void)restore_preview(cli, args, disk, summary, plan);
+        return confirm_ask(cli, args, "Replace the data in the cluster?");
+    }
+    if (plan->is_own || restore_target_is_empty(cli)) {
+        return true;
+    }
+    cli_note(cli,
+             "nothing was changed: the backup is from another cluster, and the target is not known "
+             "to be empty. Check the address, see the changes with --dry-run, and pass --yes to "
+             "replace the target's data, tokens and instances");
+    return false;
 }
 
 /* The preview needs the cluster's keys, which a member has beside its client.env. */
@@ -293,6 +302,7 @@ enum cli_exit cmd_snapshot_restore(struct cli *cli, const struct args *args)
     struct backup_disk disk;
     struct backup_summary summary;
     const char *why = NULL;
+    struct restore_plan plan;
     enum cli_exit result = CLI_REFUSED;
 
     own_keys_load(args);
@@ -300,10 +310,12 @@ enum cli_exit cmd_snapshot_restore(struct cli *cli, const struct args *args)
         result = cannot(cli, "restore", args->words[2], strerror(errno));
     } else if (disk_verify(cli, args, &disk, &summary, &why) != RK_OK) {
         result = cannot(cli, "restore", args->words[2], why);
+    } else if (!restore_plan_make(cli, args, &summary.about, &plan)) {
+        result = CLI_REFUSED;
     } else if (args_has(args, ARGS_DRY_RUN)) {
-        result = restore_preview(cli, args, &disk, &summary) ? CLI_DONE : CLI_INCOMPLETE;
-    } else if (is_confirmed(cli, args, &disk, &summary) &&
-               restore_upload(cli, args, &disk, &summary)) {
+        result = restore_preview(cli, args, &disk, &summary, &plan) ? CLI_DONE : CLI_INCOMPLETE;
+    } else if (is_confirmed(cli, args, &disk, &summary, &plan) &&
+               restore_upload(cli, args, &disk, &summary, &plan)) {
         loopback_hosts_warn(cli);
         report(cli, args, ": restored: ", &summary);
         result = CLI_DONE;

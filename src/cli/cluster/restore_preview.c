@@ -7,6 +7,7 @@
 #include "backup/backup_diff.h"
 #include "backup/backup_token.h"
 #include "base/clock.h"
+#include "base/feature_levels.h"
 #include "base/net/http_status.h"
 #include "base/text/json_write.h"
 #include "cli/call.h"
@@ -42,7 +43,7 @@ struct preview {
     const struct args *args;
     struct backup_disk *disk;
     const struct backup_summary *summary;
-    char cluster_id[BACKUP_CLUSTER_SIZE]; /* of the target; "" if unknown */
+    const struct restore_plan *plan;
     enum fate fate;
     char why[512]; /* why the changes are unknown; "" if they are known */
     struct backup_diff diff;
@@ -73,17 +74,6 @@ static void key_file_request(struct preview *preview, const char *what, const ch
     }
 }
 
-static void cluster_identify(struct preview *preview)
-{
-    struct call call = call_begin(preview->cli, "GET", "/v1/status/node", NULL);
-
-    if (call_send(&call)) {
-        reply_take_text(call_json(&call), "cluster_id", preview->cluster_id,
-                        sizeof(preview->cluster_id));
-    }
-    call_done(&call);
-}
-
 static void fate_find(struct preview *preview, bool keeps_tokens)
 {
     const char *secret = preview->cli->credentials.token;
@@ -95,13 +85,18 @@ static void fate_find(struct preview *preview, bool keeps_tokens)
         preview->fate = FATE_UNKNOWN;
         give_up(preview, "cannot read the backup", why);
     } else if (found == BACKUP_HAS_NO_ACLS) {
-        preview->fate = FATE_KEPT;
+        const bool is_undo = preview->plan->is_own && preview->summary->about.undoes_tokens;
+        preview->fate = is_undo && !keeps_tokens ? FATE_LOST : FATE_KEPT;
     } else if (secret[0] == '\0') {
         preview->fate = FATE_NO_TOKEN;
     } else {
         preview->fate = found == BACKUP_HAS_TOKEN ? FATE_IN_BACKUP : FATE_LOST;
     }
     preview->diff.keeps_acls = preview->fate == FATE_KEPT;
+    preview->diff.keeps_prefixes =
+        preview->diff.keeps_acls ||
+        (preview->plan->is_own && !preview->summary->about.undoes_tokens &&
+         preview->plan->feature_level >= RK_FEATURE_LEVEL_MAX);
 }
 
 static void on_key(void *context, enum backup_change change, struct rk_bytes key)
@@ -182,12 +177,12 @@ static void origin_print(const struct preview *preview, FILE *file)
     output_escaped(file, rk_bytes_of(about->node));
     fputs(" of cluster ", file);
     output_escaped(file, rk_bytes_of(about->cluster_id[0] != '\0' ? about->cluster_id : "unknown"));
-    if (preview->cluster_id[0] == '\0' || about->cluster_id[0] == '\0') {
+    if (preview->plan->cluster_id[0] == '\0' || about->cluster_id[0] == '\0') {
         fputs(".\nWhether that is the target cluster is unknown.\n", file);
-    } else if (strcmp(preview->cluster_id, about->cluster_id) == 0) {
+    } else if (preview->plan->is_own) {
         fputs(".\nThat is the target cluster.\n", file);
     } else {
-        fprintf(file, ".\nThe target is a DIFFERENT cluster: %s.\n", preview->cluster_id);
+        fprintf(file, ".\nThe target is a DIFFERENT cluster: %s.\n", preview->plan->cluster_id);
     }
 }
 
@@ -233,10 +228,13 @@ static void text_print(const struct preview *preview, FILE *file)
         fprintf(file, "\nThe changes are UNKNOWN: %s.\nAny of the cluster's data may be lost.\n",
                 preview->why);
     }
-    fputs("\nA restore also removes the instances, held locks and tokens that are newer than the "
-          "backup.\n"
-          "To get back only some keys, see \"Recovering a prefix\" in the manual.\n",
-          file);
+    fprintf(
+        file,
+        "\n%s\nThe restore removes the sessions and held locks that are newer than the backup.\n"
+        "To get back only some keys, see \"Recovering a prefix\" in the manual.\n",
+        preview->plan->keeps_services
+            ? "The cluster keeps the instances that registered through /v1/agent."
+            : "The instances in the backup replace those that run.");
     fprintf(file, "\n%s\n", fates[preview->fate].text);
 }
 
@@ -273,8 +271,9 @@ static void json_print(const struct preview *preview, FILE *file)
     rk_json_member_u64(&json, "made_ms", preview->summary->about.made_ms);
     rk_json_member_text(&json, "node", preview->summary->about.node);
     rk_json_member_text(&json, "cluster_id", preview->summary->about.cluster_id);
-    rk_json_member_text(&json, "target_cluster_id", preview->cluster_id);
+    rk_json_member_text(&json, "target_cluster_id", preview->plan->cluster_id);
     rk_json_member_text(&json, "token", fates[preview->fate].name);
+    rk_json_member_bool(&json, "keeps_services", preview->plan->keeps_services);
     if (preview->why[0] == '\0') {
         changes_render(preview, &json);
     } else {
@@ -286,20 +285,25 @@ static void json_print(const struct preview *preview, FILE *file)
 }
 
 bool restore_preview(const struct cli *cli, const struct args *args, struct backup_disk *disk,
-                     const struct backup_summary *summary)
+                     const struct backup_summary *summary, const struct restore_plan *plan)
 {
     const bool is_dry_run = args_has(args, ARGS_DRY_RUN);
-    struct preview preview = {.cli = cli,
-                              .args = args,
-                              .disk = disk,
-                              .summary = summary,
-                              .diff = {.on_key = on_key, .context = &preview},
-                              .keys = {json_array(), json_array(), json_array()},
-                              .keys_max = is_dry_run ? DRY_RUN_KEYS_MAX : QUESTION_KEYS_MAX};
+    struct preview preview = {
+        .cli = cli,
+        .args = args,
+        .disk = disk,
+        .summary = summary,
+        .plan = plan,
+        .diff = {.keeps_machines = plan->keeps_services, .on_key = on_key, .context = &preview},
+        .keys = {json_array(), json_array(), json_array()},
+        .keys_max = is_dry_run ? DRY_RUN_KEYS_MAX : QUESTION_KEYS_MAX};
 
-    cluster_identify(&preview); /* first, because it may log in and so supply the token */
-    fate_find(&preview, args_has(args, ARGS_KEEP_TOKENS));
-    if (summary->is_opaque) {
+    fate_find(&preview, plan->keeps_tokens);
+    if (plan->feature_level >= RK_FEATURE_LEVEL_MIN &&
+        summary->feature_level > plan->feature_level) {
+        give_up(&preview, "the cluster would refuse the backup",
+                "it has a higher feature level than the cluster");
+    } else if (summary->is_opaque) {
         key_file_request(&preview, "the backup is encrypted",
                          "pass its key file with --encryption-key-file");
     } else if (preview.why[0] == '\0') {

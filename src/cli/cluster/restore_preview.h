@@ -9,11 +9,11 @@
 
 #include "backup/backup_file.h"
 #include "cli/backup_disk.h"
-#include "cli/cli.h"
+#include "cli/cluster/restore_plan.h"
 
 /* With --dry-run, prints to cli->out. Otherwise prints a shorter form to cli->err, where the question follows.
  * Returns false if the changes could not be determined. The output then says why. */
 bool restore_preview(const struct cli *cli, const struct args *args, struct backup_disk *disk,
-                     const struct backup_summary *summary);
+                     const struct backup_summary *summary, const struct restore_plan *plan);
 
 #endif

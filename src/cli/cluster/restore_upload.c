@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/feature_levels.h"
 #include "base/heap.h"
 #include "base/net/http_status.h"
 #include "cli/call.h"
@@ -17,8 +18,7 @@
 
 struct upload {
     const struct cli *cli;
-    const char *url;
-    bool keeps_tokens;
+    char url[128];
     uint64_t deadline_ms;
     snap_read *read;
     void *context;
@@ -132,11 +132,6 @@ static void warnings_print(const struct upload *upload)
     const json_t *notes = json_object_get(report, "Notes");
     const uint64_t omitted_count = reply_take_number(report, "Omitted");
 
-    if (warnings == NULL) {
-        fputs(WARNING "this node's version cannot list the removed protections; check the secret "
-                      "prefixes, schemas and rollout policies\n",
-              err);
-    }
     for (size_t i = 0; i < json_array_size(warnings); i++) {
         fputs(WARNING, err);
         output_escaped(err, rk_bytes_of(json_string_value(json_array_get(warnings, i))));
@@ -145,20 +140,10 @@ static void warnings_print(const struct upload *upload)
     if (omitted_count > 0) {
         fprintf(err, WARNING "%" PRIu64 " more changes are not shown\n", omitted_count);
     }
-    if (!upload->keeps_tokens && upload->cli->credentials.token[0] != '\0') {
-        fputs(PREFIX
-              "if the backup contains ACL tokens, they replace the current ones: tokens created "
-              "after the backup are gone, and tokens deleted after it are valid again\n",
-              err);
-    }
     for (size_t i = 0; i < json_array_size(notes); i++) {
         fputs(PREFIX, err);
         output_escaped(err, rk_bytes_of(json_string_value(json_array_get(notes, i))));
         fputc('\n', err);
-    }
-    if (json_array_size(notes) > 0) {
-        fputs(PREFIX "to get back only some keys, see \"Recovering a prefix\" in the manual\n",
-              err);
     }
     json_decref(report);
 }
@@ -174,11 +159,13 @@ static void failure_print(const struct upload *upload)
 }
 
 bool restore_upload(const struct cli *cli, const struct args *args, struct backup_disk *disk,
-                    const struct backup_summary *summary)
+                    const struct backup_summary *summary, const struct restore_plan *plan)
 {
-    struct upload upload = {.cli = cli,
-                            .keeps_tokens = args_has(args, ARGS_KEEP_TOKENS),
-                            .deadline_ms = rk_monotonic_ms() + args->timeout_ms};
+    /* During a rolling upgrade, the node may be one that keeps the tokens only on request. */
+    const bool keeps_tokens = args_has(args, ARGS_KEEP_TOKENS) ||
+                              (plan->keeps_tokens && plan->feature_level < RK_FEATURE_LEVEL_MAX &&
+                               cli->credentials.token[0] != '\0');
+    struct upload upload = {.cli = cli, .deadline_ms = rk_monotonic_ms() + args->timeout_ms};
 
     /* The members are queried first, because the restore may invalidate the caller's token. */
     client_set_deadline(upload.deadline_ms);
@@ -186,7 +173,15 @@ bool restore_upload(const struct cli *cli, const struct args *args, struct backu
     client_clear_deadline();
 
     client_response_init(&upload.response);
-    upload.url = upload.keeps_tokens ? "/v1/snapshot/restore?keep-tokens" : "/v1/snapshot/restore";
+    (void)snprintf(upload.url, sizeof(upload.url), "/v1/snapshot/restore?%s%s%s",
+                   args_has(args, ARGS_NO_KEEP_TOKENS) ? "keep-tokens=false&"
+                   : keeps_tokens                      ? "keep-tokens&"
+                                                       : "",
+                   args_has(args, ARGS_NO_KEEP_SERVICES) ? "keep-services=false&"
+                   : args_has(args, ARGS_KEEP_SERVICES)  ? "keep-services&"
+                                                         : "",
+                   args_has(args, ARGS_NO_UNDO) ? "undo=false&" : "");
+    upload.url[strlen(upload.url) - 1] = '\0';
     upload_send(&upload, backup_disk_read, disk, disk->size);
     if (node_lacks_key(&upload.response) && summary->decrypted_size > 0) {
         decrypted_send(&upload, disk, summary->decrypted_size);

@@ -36,16 +36,22 @@ struct client_admin {
     struct rk_buf body;
 };
 
+/* What a restore does with the ACL objects, or with the machines. The node resolves the first to one of the others. */
+enum restore_choice { RESTORE_BY_ORIGIN, RESTORE_KEEP, RESTORE_REPLACE };
+
 /* CLIENT_RESTORE: the backup to restore, and the result. */
 struct client_restore {
-    struct restore_undo *undo;              /* borrowed; NULL without backup-dir */
-    char undo_file[RESTORE_UNDO_NAME_SIZE]; /* the name of the stored state, or empty */
-    int undo_error; /* an errno if it was not stored; 0 if the disk did not respond */
+    struct restore_undo *undo; /* borrowed; NULL: the present state is not stored */
+    char undo_path[PATH_MAX];
+    char cluster_id[33];
+    enum restore_choice tokens;
+    enum restore_choice services;
+    bool lacks_level; /* it would have kept the machines, or removed all ACL objects, at level 15 */
+    bool backup_has_acls;
     raft_index backup_index;
     struct spool *spool; /* the node takes ownership and sets this to NULL */
-    char why[160];       /* why the backup was rejected; if empty, see the status */
+    char why[512];       /* why the backup was rejected; if empty, see the status */
     raft_index index;    /* log index of the restore */
-    bool keeps_tokens;   /* the cluster's ACL objects replace those of the backup */
 };
 
 /* CLIENT_READ: the consistency mode, and the parameters of a blocking query. */

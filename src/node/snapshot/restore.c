@@ -12,7 +12,7 @@
 #include "node/propose/quota.h"
 #include "node/propose/restore_gate.h"
 
-enum { UNDO_STALL_MS = 10000, UNDO_POLL_MS = 20 };
+enum { UNDO_STALL_MS = 10000, UNDO_AGAIN_MS = 2000, UNDO_POLL_MS = 5 };
 
 /* One write of a restore. */
 struct restore_part {
@@ -71,14 +71,14 @@ static void finish(struct node_restore *restore, enum rk_status status)
     struct client_request *request = progress->request;
 
     RK_ASSERT(progress->parts_pending == 0 && !progress->is_job_running);
-    if (status != RK_OK) {
-        const char *why = progress->source->why;
-        rk_log(RK_LOG_WARN, "restore", "failed",
-               RK_TEXT("why", why != NULL ? why : rk_status_text(status)), RK_END);
-    }
     if (progress->source->why != NULL) {
         (void)snprintf(request->restore->why, sizeof(request->restore->why), "%s",
                        progress->source->why);
+    }
+    if (status != RK_OK) {
+        const char *why = request->restore->why;
+        rk_log(RK_LOG_WARN, "restore", "failed",
+               RK_TEXT("why", *why != '\0' ? why : rk_status_text(status)), RK_END);
     }
     request->restore->index = progress->end_index;
     restore_source_free(progress->source);
@@ -101,7 +101,8 @@ void restore_begin(struct node_restore *restore, struct client_request *request)
     }
     *progress = (struct restore_progress){
         .request = request,
-        .source = restore_source_new(request->restore->spool, context->options->max_restore_size),
+        .source = restore_source_new(request->restore->spool, context->options->max_restore_size,
+                                     request->restore->cluster_id),
     };
     request->restore->spool = NULL;
     rk_log(RK_LOG_WARN, "restore", "checking", RK_U64("bytes", spool_size(progress->source->spool)),
@@ -113,7 +114,7 @@ static void send_begin(struct node_restore *restore)
 {
     struct restore_progress *progress = &restore->progress;
     const struct backup_summary *summary = &progress->source->summary;
-    struct sm_command command = {.type = progress->request->restore->keeps_tokens
+    struct sm_command command = {.type = progress->request->restore->tokens == RESTORE_KEEP
                                              ? SM_COMMAND_RESTORE_BEGIN_N_KEEP
                                              : SM_COMMAND_RESTORE_BEGIN_N};
 
@@ -121,40 +122,114 @@ static void send_begin(struct node_restore *restore)
     command.restore = (struct sm_command_restore){.id = progress->id,
                                                   .number = summary->restored_count,
                                                   .digest = summary->restored_digest,
-                                                  .level = summary->feature_level};
+                                                  .level = summary->feature_level,
+                                                  .options = progress->options};
     rk_log(RK_LOG_WARN, "restore", "begins", RK_U64("records", progress->records_count),
            RK_U64("keys", summary->keys_count), RK_TEXT("from_node", summary->about.node),
            RK_U64("of_index", summary->about.id.index), RK_END);
     send_part(restore, &command);
 }
 
-/* A backup directory that fails or hangs does not prevent the restore. */
+/* --- storing the state that the restore replaces --- */
+
+static void undo_request(struct node_restore *restore, raft_index begin_index, uint64_t wait_ms)
+{
+    struct restore_progress *progress = &restore->progress;
+    struct restore_undo *undo = progress->request->restore->undo;
+
+    progress->undo_progress = undo->progress;
+    progress->undo_until_ms = restore->env->context->now_ms + wait_ms;
+    undo->begin_index = begin_index;
+    undo->wanted = progress->id + (begin_index != 0);
+    (void)sem_post(&undo->wake);
+}
+
+static void undo_fail(struct node_restore *restore, int error)
+{
+    const struct options *options = restore->env->context->options;
+    char *why = restore->progress.request->restore->why;
+    char cause[128];
+
+    (void)snprintf(
+        why, sizeof(restore->progress.request->restore->why),
+        "the present state could not be saved in %.200s on node %s: %s. Correct that, "
+        "or restore without a way back with --no-undo (undo=false)",
+        options->backup_dir[0] != '\0' ? options->backup_dir : options->data_dir, options->node_id,
+        error != 0 ? strerror_r(error, cause, sizeof(cause)) : "the disk does not respond");
+    finish(restore, RK_FULL);
+}
+
+/* The first file is stored while the cluster still accepts writes, however long that takes. If any arrived meanwhile, it is
+ * stored again once the restore has shut them out. The restore cannot wait long for that, or the leader would abandon it, but
+ * the backup thread keeps its root and finishes the file. */
 static void undo_await(struct node_restore *restore)
 {
     struct restore_progress *progress = &restore->progress;
     struct client_restore *request = progress->request->restore;
     struct restore_undo *undo = request->undo;
     const uint64_t now_ms = restore->env->context->now_ms;
+    const bool is_first = undo->begin_index == 0;
+    const bool is_done = undo->done == undo->wanted;
 
-    if (progress->undo_until_ms == 0 || progress->undo_progress != undo->progress) {
+    if (is_first && progress->undo_progress != undo->progress) {
         progress->undo_progress = undo->progress;
         progress->undo_until_ms = now_ms + UNDO_STALL_MS;
-        undo->wanted = progress->id;
     }
-    if (undo->done == progress->id) {
-        request->undo_error = undo->error;
-        memcpy(request->undo_file, undo->file, undo->error == 0 ? sizeof(undo->file) : 0);
-    } else if (now_ms < progress->undo_until_ms) {
+    if (!is_done && now_ms < progress->undo_until_ms) {
         return;
     }
     undo->wanted = 0;
     progress->undo_until_ms = 0;
-    send_begin(restore);
+    if (is_first && (!is_done || undo->error != 0)) {
+        undo_fail(restore, is_done ? undo->error : 0);
+    } else if (is_first) {
+        memcpy(request->undo_path, undo->path, sizeof(undo->path));
+        progress->undo_index = undo->index;
+        send_begin(restore);
+    }
+}
+
+/* --- deciding what is restored --- */
+
+/* A backup of this cluster is restored for its data, unless it undoes a restore that replaced more. Returns false if the
+ * request needs a higher level. */
+static bool choices_resolve(struct restore_progress *progress, const struct node_context *context)
+{
+    struct client_restore *request = progress->request->restore;
+    const struct backup_about *about = &progress->source->summary.about;
+    const bool is_own = backup_is_of_cluster(about, request->cluster_id);
+    const bool has_level = context_serving_level(context) >= RK_FEATURE_LEVEL_MAX;
+
+    request->backup_has_acls = progress->source->summary.has_acls;
+    if (request->services == RESTORE_KEEP && !has_level) {
+        return false;
+    }
+    if (request->tokens == RESTORE_BY_ORIGIN) {
+        request->tokens = is_own && !about->undoes_tokens && sm_view(context->sm).acl_index > 0
+                              ? RESTORE_KEEP
+                              : RESTORE_REPLACE;
+    }
+    if (request->services == RESTORE_BY_ORIGIN) {
+        request->services = is_own && !about->undoes_services ? RESTORE_KEEP : RESTORE_REPLACE;
+    }
+    progress->options = request->services == RESTORE_KEEP ? SM_RESTORE_KEEPS_SERVICES : 0;
+    if (is_own && request->tokens == RESTORE_REPLACE) {
+        progress->options |= !about->undoes_tokens      ? SM_RESTORE_JOINS_PREFIXES
+                             : request->backup_has_acls ? 0
+                                                        : SM_RESTORE_MAY_END_ACLS;
+    }
+    if (!has_level) {
+        request->lacks_level = (progress->options & ~SM_RESTORE_JOINS_PREFIXES) != 0;
+        request->services = RESTORE_REPLACE;
+        progress->options = 0;
+    }
+    return true;
 }
 
 void restore_checked(struct node_restore *restore, const struct snap_job *job)
 {
     struct restore_source *source = restore->progress.source;
+    struct client_restore *request = restore->progress.request->restore;
 
     restore->progress.is_job_running = false;
     if (job->status != RK_OK) {
@@ -169,14 +244,24 @@ void restore_checked(struct node_restore *restore, const struct snap_job *job)
         finish(restore, RK_BEHIND);
         return;
     }
+    if (!choices_resolve(&restore->progress, restore->env->context)) {
+        source->why = "keeping the instances needs feature level 15, which the cluster reaches "
+                      "when all members are upgraded";
+        finish(restore, RK_BEHIND);
+        return;
+    }
     source->why = quota_restore_refusal(&restore->writes->proposals->quota, restore->env->context,
                                         source->summary.state_size);
     restore->progress.id = rk_prng_next(restore->env->consensus->prng) | 1;
-    restore->progress.request->restore->backup_index = source->summary.about.id.index;
+    request->backup_index = source->summary.about.id.index;
     if (source->why != NULL) {
         finish(restore, RK_TOO_LARGE);
-    } else if (restore->progress.request->restore->undo != NULL) {
-        undo_await(restore);
+    } else if (request->undo != NULL) {
+        request->undo->undoes_services = request->services == RESTORE_REPLACE;
+        request->undo->undoes_tokens =
+            request->tokens == RESTORE_REPLACE &&
+            (request->backup_has_acls || (restore->progress.options & SM_RESTORE_MAY_END_ACLS));
+        undo_request(restore, 0, UNDO_STALL_MS);
     } else {
         send_begin(restore);
     }
@@ -215,7 +300,11 @@ static void continue_restore(struct node_restore *restore)
         finish(restore, RK_CONFLICT); /* without the final write, nothing has changed */
     } else if (progress->status != RK_OK || progress->is_ending) {
         finish(restore, progress->status);
+    } else if (progress->undo_index != 0 && progress->end_index > progress->undo_index + 1) {
+        progress->undo_index = 0;
+        undo_request(restore, progress->end_index, UNDO_AGAIN_MS);
     } else if (progress->sent_count < progress->records_count) {
+        progress->undo_index = 0;
         submit_job(restore, SNAP_RECORDS);
     } else {
         progress->is_ending = true;

@@ -20,6 +20,8 @@ struct restore_progress {
     uint64_t id;
     uint64_t undo_until_ms; /* when the wait for restore_undo.h ends; 0: it does not wait */
     uint64_t undo_progress;
+    raft_index undo_index; /* of the stored state, until it is known to be the latest; or 0 */
+    uint16_t options;      /* enum sm_restore_option */
     uint64_t records_count;
     uint64_t sent_count;
     uint32_t parts_pending; /* submitted writes that have not completed */
@@ -35,7 +37,7 @@ struct node_restore {
 };
 
 /* Takes over the request's backup. The request completes with RK_OK when the backup is in force.
- * Errors: RK_RESTORING (another restore is in progress), RK_IO, RK_NOT_FOUND (the backup's encryption key);
+ * Errors: RK_RESTORING (another restore is in progress), RK_IO, RK_FULL (the present state was not stored), RK_NOT_FOUND (the backup's encryption key);
  * RK_INVALID, RK_CORRUPT, RK_TOO_LARGE (a bad backup); RK_CONFLICT (another entry interrupted it);
  * RK_UNKNOWN (it may be in force); those of a write. */
 void restore_begin(struct node_restore *restore, struct client_request *request);

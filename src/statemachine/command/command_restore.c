@@ -4,7 +4,9 @@
  *    4 u64 id                     4 u64 id                  4 u64 id
  *   12 u64 count of records      12 u64 number
  *   20 u64 digest                20 u32 type, 24 body
- *   28 u32 feature level, only in RESTORE_BEGIN_N and RESTORE_BEGIN_N_KEEP
+ *   28 u32 feature level
+ *
+ * Only RESTORE_BEGIN_N and RESTORE_BEGIN_N_KEEP have the level, and an enum sm_restore_option in the header's options.
  */
 #include "statemachine/command_kind.h"
 #include "statemachine/sm_internal.h"
@@ -26,7 +28,7 @@ static void encode(const struct sm_command *command, struct rk_buf *buf)
     const struct sm_command_restore *restore = &command->restore;
     uint8_t fixed[BEGIN_N_SIZE];
 
-    sm_command_head(fixed, command->type, 0);
+    sm_command_head(fixed, command->type, restore->options);
     rk_le_put_u64(&fixed[4], restore->id);
     if (command->type == SM_COMMAND_RESTORE_END) {
         rk_buf_append(buf, fixed, END_SIZE);
@@ -48,7 +50,7 @@ static enum rk_status decode(struct rk_bytes bytes, struct sm_command *ret)
 {
     const enum sm_command_type type = (enum sm_command_type)bytes.data[0];
     const bool is_record = type == SM_COMMAND_RESTORE_RECORD;
-    struct sm_command_restore restore = {.id = 0};
+    struct sm_command_restore restore = {.options = rk_le_u16(&bytes.data[2])};
 
     if (type == SM_COMMAND_RESTORE_END ? bytes.size != END_SIZE
         : is_record                    ? bytes.size < RECORD_FIXED_SIZE
@@ -105,6 +107,7 @@ static void show(const struct sm_command *command, struct rk_json *json)
     }
     if (sm_restore_carries_level(command->type)) {
         rk_json_member_u64(json, "level", command->restore.level);
+        rk_json_member_u64(json, "options", command->restore.options);
     }
     rk_json_member_u64(json, "number", command->restore.number);
     rk_json_member_u64(json, "record_type", command->restore.record_type);
@@ -112,19 +115,19 @@ static void show(const struct sm_command *command, struct rk_json *json)
 }
 
 /* They make no events: the history begins anew. */
-#define RESTORE(part)                                                                           \
+#define RESTORE(part, options_)                                                                 \
     {                                                                                           \
         .name = "restore-" #part, .cause = SM_CAUSE_EXPIRE, .encode = encode, .decode = decode, \
-        .apply = (part), .show = show, .is_internal = true                                      \
+        .apply = (part), .show = show, .is_internal = true, .options = (options_)               \
     }
-const struct sm_command_kind sm_kind_restore_begin = RESTORE(begin);
-const struct sm_command_kind sm_kind_restore_begin_registry = RESTORE(begin);
-const struct sm_command_kind sm_kind_restore_begin_keep_tokens = RESTORE(begin);
-const struct sm_command_kind sm_kind_restore_begin_6 = RESTORE(begin);
-const struct sm_command_kind sm_kind_restore_begin_6_keep = RESTORE(begin);
-const struct sm_command_kind sm_kind_restore_begin_7 = RESTORE(begin);
-const struct sm_command_kind sm_kind_restore_begin_7_keep = RESTORE(begin);
-const struct sm_command_kind sm_kind_restore_begin_n = RESTORE(begin);
-const struct sm_command_kind sm_kind_restore_begin_n_keep = RESTORE(begin);
-const struct sm_command_kind sm_kind_restore_record = RESTORE(record);
-const struct sm_command_kind sm_kind_restore_end = RESTORE(end);
+const struct sm_command_kind sm_kind_restore_begin = RESTORE(begin, 0);
+const struct sm_command_kind sm_kind_restore_begin_registry = RESTORE(begin, 0);
+const struct sm_command_kind sm_kind_restore_begin_keep_tokens = RESTORE(begin, 0);
+const struct sm_command_kind sm_kind_restore_begin_6 = RESTORE(begin, 0);
+const struct sm_command_kind sm_kind_restore_begin_6_keep = RESTORE(begin, 0);
+const struct sm_command_kind sm_kind_restore_begin_7 = RESTORE(begin, 0);
+const struct sm_command_kind sm_kind_restore_begin_7_keep = RESTORE(begin, 0);
+const struct sm_command_kind sm_kind_restore_begin_n = RESTORE(begin, SM_RESTORE_OPTIONS);
+const struct sm_command_kind sm_kind_restore_begin_n_keep = RESTORE(begin, SM_RESTORE_OPTIONS);
+const struct sm_command_kind sm_kind_restore_record = RESTORE(record, 0);
+const struct sm_command_kind sm_kind_restore_end = RESTORE(end, 0);

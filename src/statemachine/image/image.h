@@ -79,6 +79,7 @@ struct sm_image_summary {
     uint64_t counts[SM_IMAGE_TABLE_TYPE_MAX + 1]; /* entries, by type */
     uint32_t feature_level;
     uint64_t services_count; /* registered instances */
+    bool has_acls;
 };
 
 /* A reader that keeps no entries: its memory is bounded, whatever the image's size. */

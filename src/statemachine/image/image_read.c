@@ -1,4 +1,5 @@
 /* image_read.c -- reads an image record by record, to build a state machine or only to verify it. */
+#include "acl/store.h"
 #include "base/assert.h"
 #include "base/heap.h"
 #include "base/le.h"
@@ -24,6 +25,7 @@ struct sm_image_reader {
     struct sm_image_restore *restore; /* NULL: load the entries unchanged */
     struct omap_total *totals; /* by type; only in a checker, which stores just session IDs */
     uint64_t services_count;
+    bool has_acls;
 };
 
 struct sm_image_reader *sm_image_reader_new(void)
@@ -149,6 +151,7 @@ static void count(struct sm_image_reader *checker, uint8_t type, const struct om
     total->size += omap_size_of(entry->key.size, entry->value.size);
     checker->services_count +=
         type == SM_IMAGE_REGISTRY && *entry->key.data == REGISTRY_ROW_SERVICE;
+    checker->has_acls |= type == SM_IMAGE_REGISTRY && *entry->key.data == ACL_ROW;
     total->digest += omap_entry_hash(entry);
     if (type == SM_IMAGE_SESSIONS && total->count <= SM_SESSIONS_MAX) {
         omap_put(&checker->sm->sessions,
@@ -324,7 +327,8 @@ enum rk_status sm_image_check(const struct sm_image_reader *checker, struct sm_i
                                      .feature_level = root.feature_level,
                                      .digest = checker->digest,
                                      .size = sm_size_of_image(checker->totals),
-                                     .services_count = checker->services_count};
+                                     .services_count = checker->services_count,
+                                     .has_acls = checker->has_acls};
     for (uint32_t type = 0; type <= SM_IMAGE_TABLE_TYPE_MAX; type++) {
         ret->counts[type] = checker->totals[type].count;
     }

@@ -4,11 +4,16 @@
 #include "base/assert.h"
 #include "base/crc32c.h"
 #include "base/heap.h"
+#include "base/min.h"
+#include "registry/machines.h"
 #include "statemachine/catalog.h"
 #include "statemachine/image/image.h"
 #include "statemachine/sm_internal.h"
 
-enum { COPY_SLICE_SIZE = 256 * 1024 };
+enum { COPY_SLICE_SIZE = 256 * 1024, COPY_SLICE_ITEMS = 256 };
+
+/* The order in which the present machines replace those of the backup. */
+enum machines_phase { MACHINES_DONE, MACHINES_COPYING, MACHINES_REMOVING };
 
 struct sm_restore {
     struct sm_command_restore begin;
@@ -21,6 +26,8 @@ struct sm_restore {
     struct sm *successor; /* taken from the reader after the last record */
     bool keeps_tokens;
     bool is_copying_tokens;
+    enum machines_phase phase;
+    struct registry_key after; /* the name of the last node that this phase has visited */
 };
 
 bool sm_restore_takes(uint8_t type)
@@ -118,16 +125,73 @@ static bool records_end(const struct sm *sm, struct sm_restore *restore)
 
     restore->successor = sm_image_reader_take(restore->reader);
     struct registry *registry = &restore->successor->registry;
-    if (restore->keeps_tokens || registry->acl_index == 0) {
+    const uint16_t options = restore->begin.options;
+    restore->is_copying_tokens =
+        restore->keeps_tokens || (registry->acl_index == 0 && !(options & SM_RESTORE_MAY_END_ACLS));
+    if (restore->is_copying_tokens) {
         (void)omap_delete_prefix(&registry->rows, acl);
         (void)omap_delete_prefix(&registry->orders, acl);
         registry->acl_index = sm->registry.acl_index;
-        restore->is_copying_tokens = true;
-        return secret_prefixes_join(&registry->rows, restore->image.index,
-                                    secret_prefixes_get(sm->registry.rows.root).rules,
-                                    SECRET_PREFIXES_STORED_MAX);
     }
-    return true;
+    if (options & SM_RESTORE_KEEPS_SERVICES) {
+        restore->phase = MACHINES_COPYING;
+        registry->on_check_lost = sm_ties_expire;
+        sm_apps_begin_entry(&restore->successor->apps, restore->image.index, restore->image.time_ms,
+                            sm->feature_level);
+    }
+    return !(restore->is_copying_tokens || (options & SM_RESTORE_JOINS_PREFIXES)) ||
+           secret_prefixes_join(&registry->rows, restore->image.index,
+                                secret_prefixes_get(sm->registry.rows.root).rules,
+                                SECRET_PREFIXES_STORED_MAX);
+}
+
+/* Copies the next node of the present state, or removes the next one of the backup. Returns the items that it has visited. */
+static uint64_t machine_step(const struct sm *sm, struct sm_restore *restore)
+{
+    struct registry *registry = &restore->successor->registry;
+    const struct registry_root present = sm_registry(sm);
+    const struct registry_root restored = registry_view(registry);
+    const struct registry_root *source = restore->phase == MACHINES_COPYING ? &present : &restored;
+    const raft_index index = restore->image.index;
+    struct registry_walk walk;
+    struct registry_item node;
+
+    registry_walk_nodes(&walk, source, registry_key_bytes(&restore->after));
+    restore->after.size = 0;
+    if (!registry_walk_next(&walk, &node)) {
+        restore->phase = restore->phase == MACHINES_COPYING ? MACHINES_REMOVING : MACHINES_DONE;
+        return 1;
+    }
+    registry_key_add(&restore->after, node.node);
+    if (!registry_is_machine(source, node.node)) {
+        return 1;
+    }
+    if (restore->phase == MACHINES_COPYING) {
+        return registry_machine_copy(registry, index, &present, node.node);
+    }
+    if (registry_is_machine(&present, node.node)) {
+        return 1;
+    }
+    const uint64_t rows_count = omap_total(registry->rows.root).count;
+    (void)registry_deregister(registry, index, REGISTRY_NODE, node.node, node.id);
+    sm_ties_expire_node(restore->successor, node.node, sm);
+    return 1 + rows_count - rk_min_u64(rows_count, omap_total(registry->rows.root).count);
+}
+
+static void machines_copy_slice(const struct sm *sm, struct sm_restore *restore)
+{
+    struct sm *successor = restore->successor;
+    const struct registry_root present = sm_registry(sm);
+
+    for (uint64_t count = 0; count < COPY_SLICE_ITEMS && restore->phase != MACHINES_DONE;) {
+        count += machine_step(sm, restore);
+    }
+    if (restore->phase == MACHINES_DONE) {
+        registry_drains_copy(&successor->registry, restore->image.index, &present);
+        registry_entry_end(&successor->registry);
+        successor->registry.on_check_lost = sm_ties_lose;
+        rk_buf_reset(&successor->losses.services); /* they had left the present state already */
+    }
 }
 
 /* The rows cannot change between two slices, because any entry other than the end discards the restore. */
@@ -135,14 +199,18 @@ bool sm_restore_prepare(struct sm *sm)
 {
     struct sm_restore *restore = sm->restore;
 
-    if (restore == NULL || !restore->is_copying_tokens) {
+    if (restore == NULL) {
         return false;
     }
-    struct registry *registry = &restore->successor->registry;
-    restore->is_copying_tokens =
-        acl_copy(&registry->rows, sm->registry.rows.root, COPY_SLICE_SIZE) ||
-        acl_copy(&registry->orders, sm->registry.orders.root, COPY_SLICE_SIZE);
-    return restore->is_copying_tokens;
+    if (restore->is_copying_tokens) {
+        struct registry *registry = &restore->successor->registry;
+        restore->is_copying_tokens =
+            acl_copy(&registry->rows, sm->registry.rows.root, COPY_SLICE_SIZE) ||
+            acl_copy(&registry->orders, sm->registry.orders.root, COPY_SLICE_SIZE);
+    } else if (restore->phase != MACHINES_DONE) {
+        machines_copy_slice(sm, restore);
+    }
+    return restore->is_copying_tokens || restore->phase != MACHINES_DONE;
 }
 
 void sm_restore_apply_record(struct sm *sm, const struct sm_place *place,

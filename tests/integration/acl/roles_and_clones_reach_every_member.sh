@@ -55,9 +55,9 @@ as "$ROOT" 200 PUT 2 'snapshot?keep-tokens' --data-binary "@$WORK/without-role"
 writes_give 200 "$SECRET"
 as "$ROOT" 200 DELETE 1 "acl/role/$role"
 writes_give 403 "$SECRET"
-as "$ROOT" 200 PUT 2 'snapshot?keep-tokens' --data-binary "@$WORK/with-role"
-writes_give 403 "$SECRET"
 as "$ROOT" 200 PUT 2 snapshot --data-binary "@$WORK/with-role"
+writes_give 403 "$SECRET"
+as "$ROOT" 200 PUT 2 'snapshot?keep-tokens=false' --data-binary "@$WORK/with-role"
 nodes_kill 1 2 3
 cluster_start
 writes_give 200 "$SECRET"

@@ -289,10 +289,8 @@ def test_prefixes_survive_restarts_and_restores():
         admin.node.kill()
         cluster.start()
         expect("a", "c", "d")
-        admin.run("snapshot restore saved --keep-tokens")
-        expect("a", "b", "c", "d")
         admin.run("snapshot restore saved")
-        expect("b", "c")
+        expect("a", "b", "c", "d")
 
 
 def test_prefixes_are_limited_and_do_not_enable_acls():

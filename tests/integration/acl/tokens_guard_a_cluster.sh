@@ -60,7 +60,7 @@ as $ROOT 200 PUT 1 "acl/policy/$policy" -d '{"Name": "names", "Rules": "service 
 wait_for 20 "DNS to forget the node" is_hidden 1 web.service
 
 curl -sf --noproxy '*' -o "$WORK/after" "$(url 1)/v1/snapshot?token=$ROOT" || fail "no backup"
-as $ROOT 200 PUT 1 snapshot --data-binary "@$WORK/before"
+as $ROOT 200 PUT 1 'snapshot?keep-tokens=false' --data-binary "@$WORK/before"
 as $ROOT 404 GET 2 kv/by-default
 as "" 403 PUT 2 'acl/bootstrap?insecure-peers'
 as $ROOT 200 PUT 2 acl/token
@@ -72,7 +72,7 @@ RAFTKV_TOKEN=$ROOT "$RK_BUILD/raftkv" --addr "${CLIENT[2]}" snapshot restore "$W
 as $ROOT 200 GET 3 kv/by-default
 as "$later" 200 GET 3 acl/token/self
 as $ROOT 404 GET 3 "acl/policy/$policy"
-as $ROOT 200 PUT 1 snapshot --data-binary "@$WORK/after"
+as $ROOT 200 PUT 1 'snapshot?keep-tokens=false' --data-binary "@$WORK/after"
 as $ROOT 200 GET 3 "acl/policy/$policy"
 as "$later" 403 GET 2 acl/token/self
 as $ROOT 200 GET 2 acl/token/self

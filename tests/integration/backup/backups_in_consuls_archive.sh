@@ -8,7 +8,7 @@ raftkv=$RK_BUILD/raftkv
 data=$TESTS_DIR/data/consul
 
 restore() { # NODE FILE
-    RAFTKV_ADDR=$(url "$1") "$raftkv" snapshot restore "$2" >/dev/null || fail "restore $2 at node $1"
+    RAFTKV_ADDR=$(url "$1") "$raftkv" snapshot restore "$2" --yes >/dev/null || fail "restore $2 at node $1"
 }
 
 expect_start() { # NODE USER-AGENT FIRST-BYTES

@@ -107,22 +107,22 @@ def test_other_data_and_the_token_are_predicted() -> None:
         data = {"keys": (2, 1, 0)} | dict.fromkeys(
             ["key TTLs", "sessions", "catalog nodes", "service instances", "health checks",
              "prepared queries", "schemas", "apps", "app versions"], (1, 0, 0))
-        acls = dict.fromkeys(["secret prefixes", "ACL tokens", "ACL policies", "ACL roles"], (1, 0, 0))
-        for caller, words, token, expected in ((operator, "", "in-backup", data | acls),
-                                               (newcomer, "", "lost", data | acls),
-                                               (newcomer, "--keep-tokens", "kept", data)):
+        acls = dict.fromkeys(["ACL tokens", "ACL policies", "ACL roles"], (1, 0, 0))
+        for caller, words, token, expected in ((operator, "--no-keep-tokens", "in-backup", data | acls),
+                                               (newcomer, "--no-keep-tokens", "lost", data | acls),
+                                               (newcomer, "", "kept", data)):
             plan = preview(caller, f"all.rkb {words}")
             same((plan["token"], changes(plan)), (token, expected))
-        text = newcomer.run("snapshot restore all.rkb --dry-run").stdout
+        text = newcomer.run("snapshot restore all.rkb --no-keep-tokens --dry-run").stdout
         assert "  old/password\n" in text and "NOT survive" in text and "hunter" not in text, text
 
-        denied = preview(anonymous, "all.rkb", 3)
+        denied = preview(anonymous, "all.rkb --no-keep-tokens", 3)
         same((denied["token"], "counts" in denied), ("none", False))
         assert "permission denied" in denied["error"], denied
 
-        newcomer.run("snapshot restore all.rkb")
+        newcomer.run("snapshot restore all.rkb --no-keep-tokens")
         newcomer.run("kv get old.yaml", status=1)
-        same(changes(preview(operator, "all.rkb")), {})
+        same(changes(preview(operator, "all.rkb --no-keep-tokens")), {})
 
 
 def test_restore_asks_at_a_terminal() -> None:
@@ -139,7 +139,7 @@ def test_restore_asks_at_a_terminal() -> None:
             for part in " ago, ", "DIFFERENT cluster", "  orders/0\n", "and 2 more", "[y/N]":
                 same(part in text, not words, text)
         same(node.request("PUT", "/v1/kv/orders/0", "x").status, 200)
-        same((at_terminal(node, "staging.rkb", b"no\n", shows_errors=False)[0], stored(node)), (0, {}))
+        same((at_terminal(node, "staging.rkb", b"no\n", shows_errors=False)[0], len(stored(node))), (1, 1))
 
 
 def test_unknown_changes_are_not_reported_as_none() -> None:
@@ -158,7 +158,7 @@ def test_unknown_changes_are_not_reported_as_none() -> None:
         operator.run("kv put a b")
         is_unknown("plain.rkb", "the cluster's data is encrypted")
         is_unknown("sealed.rkb", "the backup is encrypted")
-        same(preview(operator, "sealed.rkb", 3)["token"], "unknown")
+        same(preview(operator, "sealed.rkb --no-keep-tokens", 3)["token"], "unknown")
         same(changes(preview(operator, "sealed.rkb --encryption-key-file k.keys")), {"keys": (1, 0, 0)})
 
 

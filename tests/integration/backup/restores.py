@@ -118,24 +118,24 @@ def test_removed_protections_are_named() -> None:
         run("history configure --exclude a/ --yes")
         run("app set changed --bake 1h")
         run("app set plain --layer kept.yaml --layer changed.yaml --steps 1,100% --schema any.json")
-        same(operator.restore("before.rkb --keep-tokens"), [
+        same(operator.restore("before.rkb"), [
             "the guard of layer changed.yaml in app plain was removed",
             "the history's exclusion of a/ was removed",
             "the rollout policy of app changed was replaced", "the rollout policy of app plain was removed",
             "the schema of app plain was removed", "the schema of changed/ was replaced",
             "the schema of new/ was removed"])
-        same(operator.restore("before.rkb"), sorted([
+        same(operator.restore("before.rkb --no-keep-tokens"), sorted([
             "the ACL policy changed was replaced", "the role team was added",
-            "the secret prefix a/ was removed", "the secret prefix b/ was removed",
             f"the token with accessor {revoked} has become valid",
             f"the token with accessor {narrowed} has other permissions"]))
-        wait_for("the log line", lambda: "secret prefix b/ was" in follower.log())
+        wait_for("the log line", lambda: "role team was added" in follower.log())
 
     with Cluster("raftkvd", 1, ["--acl", "off"]) as cluster:
         operator = Operator(cluster.nodes[0])
         same(operator.restore("before.rkb --keep-tokens"),
              ["any ACLs in the backup were dropped, and the cluster has none of its own"])
-        same(operator.restore("before.rkb"), ["the ACLs are not enforced, because this node has acl = off"])
+        same(operator.restore("before.rkb --yes"),
+             ["the ACLs are not enforced, because this node has acl = off"])
 
 
 def test_lost_hold_and_history_are_named() -> None:
@@ -174,7 +174,7 @@ def test_revived_ways_to_get_a_token_are_named() -> None:
         configure("changed", "new")
         operator.run("acl auth-method delete deleted")
         node.request("PUT", "/v1/acl/config", {"ReadableSecrets": False}, token=token)
-        same(operator.restore("methods.rkb"), [
+        same(operator.restore("methods.rkb --no-keep-tokens"), [
             "ReadableSecrets was turned on", "the auth method changed was replaced",
             "the auth method deleted was added", f"the binding rule {rule} was added"])
 

@@ -55,9 +55,8 @@ def test_restores_name_their_losses_keep_the_backups_and_can_be_undone() -> None
             check(acquires(node, name, session(node)), "no lock")
             for number in range(23):
                 put(node, "agent/service/register", json.dumps({"Name": f"{name}{number}"}))
-            said = run(f"snapshot restore {first} --addr {node.client}")
-            for part in (f"held lock {name} was removed", f"instance {name}0 on", "and 3 more",
-                         "Recovering a prefix"):
+            said = run(f"snapshot restore {first} --no-keep-services --addr {node.client}")
+            for part in (f"held lock {name} was removed", f"instance {name}0 on", "and 3 more"):
                 check(part in said, said)
             undos[name], = re.findall(r"restore (\S+) from node n1", said)
         wait_for("a backup of the restored state", lambda: node.log().count("event=stored") > 1)
@@ -67,14 +66,6 @@ def test_restores_name_their_losses_keep_the_backups_and_can_be_undone() -> None
         check(first.exists() and foreign.exists(), "a file was deleted")
         restart(node, "--backup-interval", "1s")
         wait_for("the files to expire", lambda: len(list(Path("undone").glob("*.rkb"))) == 1)
-
-
-def test_restore_goes_on_if_the_replaced_state_cannot_be_stored() -> None:
-    Path("blocked").touch()
-    with Cluster("raftkvd", 1, ["--backup-dir", "blocked"]) as cluster:
-        node, = cluster.nodes
-        said = put(node, "snapshot/restore", node.request("GET", "/v1/snapshot").body).decode()
-        check("could not store the replaced state in blocked: Not a directory" in said, said)
 
 
 def test_lost_locks_are_delayed_on_every_leader() -> None:

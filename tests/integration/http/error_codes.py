@@ -241,6 +241,8 @@ def test_refused_backups():
         expect(node, 413, "backup-too-large", "PUT", "/v1/snapshot", backup())
         expect(node, 500, "backup-key-missing", "PUT", "/v1/snapshot",
                backup("--encryption-key-file", f"{folder}/keys"))
+    with single("--backup-dir", "/dev/null") as node:
+        expect(node, 500, "undo-not-saved", "PUT", "/v1/snapshot", must(node, "GET", "/v1/snapshot").body)
 
 
 def test_every_listed_code_was_provoked():

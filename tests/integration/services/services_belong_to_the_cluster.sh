@@ -119,7 +119,7 @@ wait_for 10 "n3 to be no member in the catalog" left_alone
 left_is_where_n3_was
 http PUT "$(url 1)/v1/agent/service/deregister/left?node=n3"
 expect_status 200
-http PUT "$(url 1)/v1/snapshot" -T "$WORK/backup"
+http PUT "$(url 1)/v1/snapshot?keep-services=false" -T "$WORK/backup"
 expect_status 200
 left_is_where_n3_was
 finish

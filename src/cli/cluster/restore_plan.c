@@ -1,0 +1,47 @@
+#include "cli/cluster/restore_plan.h"
+
+#include "base/feature_levels.h"
+#include "base/net/http_status.h"
+#include "cli/call.h"
+
+bool restore_plan_make(const struct cli *cli, const struct args *args,
+                       const struct backup_about *about, struct restore_plan *ret)
+{
+    struct call call = call_begin(cli, "GET", "/v1/status/node", NULL);
+    const bool has_answer = call_require(&call) == CLI_DONE;
+
+    *ret = (struct restore_plan){.feature_level = 0};
+    if (has_answer) {
+        reply_take_text(call_json(&call), "cluster_id", ret->cluster_id, sizeof(ret->cluster_id));
+        ret->feature_level = reply_take_number(call_json(&call), "feature_level");
+    }
+    call_done(&call);
+    ret->is_own = backup_is_of_cluster(about, ret->cluster_id);
+    ret->keeps_tokens = args_has(args, ARGS_KEEP_TOKENS) || (ret->is_own && !about->undoes_tokens &&
+                                                             !args_has(args, ARGS_NO_KEEP_TOKENS));
+    ret->keeps_services =
+        ret->feature_level >= RK_FEATURE_LEVEL_MAX &&
+        (args_has(args, ARGS_KEEP_SERVICES) ||
+         (ret->is_own && !about->undoes_services && !args_has(args, ARGS_NO_KEEP_SERVICES)));
+    return has_answer;
+}
+
+/* Returns SIZE_MAX if the request fails, or if the token may not see everything. */
+static size_t items_count(const struct cli *cli, const char *url)
+{
+    struct call call = call_begin(cli, "GET", url, NULL);
+    const bool has_items = call_send(&call);
+    const json_t *items = has_items ? call_json(&call) : NULL;
+    const size_t count = call.response.omission != NULL ||
+                                 (!has_items && call.response.status != HTTP_STATUS_NOT_FOUND)
+                             ? SIZE_MAX
+                             : json_array_size(items) + json_object_size(items);
+    call_done(&call);
+    return count;
+}
+
+bool restore_target_is_empty(const struct cli *cli)
+{
+    return items_count(cli, "/v1/kv/?keys&separator=/") == 0 &&
+           items_count(cli, "/v1/catalog/services") <= 1; /* the members are a service too */
+}

@@ -1,0 +1,114 @@
+#include "registry/machines.h"
+
+#include "registry/internal.h"
+
+bool registry_item_is_of_machine(const struct registry_item *item)
+{
+    return item->record.kind == REGISTRY_NODE
+               ? registry_number(&item->record, REGISTRY_NODE_IS_HOST) != 0
+               : item->record.kind == REGISTRY_CHECK && !registry_check_is_maintenance(item) &&
+                     registry_number(&item->record, REGISTRY_CHECK_SHOWS_DEFINITION) == 0;
+}
+
+bool registry_is_machine(const struct registry_root *root, struct rk_bytes node)
+{
+    struct registry_walk checks;
+    struct registry_item item;
+
+    if (!registry_get(root, REGISTRY_NODE, node, REGISTRY_BYTES(""), &item)) {
+        return false;
+    }
+    registry_walk_all(&checks, root, REGISTRY_CHECK, node);
+    while (!registry_item_is_of_machine(&item)) {
+        if (!registry_walk_next(&checks, &item)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static void item_copy(struct registry *registry, raft_index index, const struct registry_root *from,
+                      enum registry_kind kind, struct rk_bytes node, struct rk_bytes id)
+{
+    struct registry_key key;
+    struct omap_entry row;
+
+    registry_key_of(&key, kind, node, id);
+    omap_item_read(omap_find(from->rows, registry_key_bytes(&key)), &row);
+    registry_item_put(registry, index, &key, row.value, row.flags);
+}
+
+/* Removals come last, because a host goes with its last item, and the sessions with its check. */
+uint64_t registry_machine_copy(struct registry *registry, raft_index index,
+                               const struct registry_root *from, struct rk_bytes node)
+{
+    struct registry_walk walk;
+    struct registry_item item;
+    struct registry_item present;
+    uint64_t count = 1;
+
+    item_copy(registry, index, from, REGISTRY_NODE, node, REGISTRY_BYTES(""));
+    for (enum registry_kind kind = REGISTRY_SERVICE; kind <= REGISTRY_CHECK; kind++) {
+        for (registry_walk_all(&walk, from, kind, node); registry_walk_next(&walk, &item);
+             count++) {
+            item_copy(registry, index, from, kind, node, item.id);
+        }
+    }
+    for (enum registry_kind kind = REGISTRY_SERVICE; kind <= REGISTRY_CHECK; kind++) {
+        for (item.id = REGISTRY_BYTES(""); registry_after(registry, kind, node, item.id, &item);) {
+            if (!registry_get(from, kind, node, item.id, &present)) {
+                (void)registry_deregister(registry, index, kind, node, item.id);
+            }
+        }
+    }
+    return count;
+}
+
+/* Advances *row to the next one of the same table, which the first byte of its key names. */
+static bool row_next(const struct omap_node *rows, struct omap_entry *row)
+{
+    const uint8_t table = *row->key.data;
+    const struct omap_place next =
+        omap_first_after(rows, (struct omap_cut){.key = row->key, .side = OMAP_AFTER});
+
+    if (next.item != NULL) {
+        omap_item_read(next.item, row);
+    }
+    return next.item != NULL && *row->key.data == table;
+}
+
+/* Whether the row belongs to a node that is not copied, and whose drains therefore stay with it. */
+static bool stays(const struct registry *registry, const struct registry_root *from,
+                  const struct omap_entry *row)
+{
+    const struct registry_root root = registry_view(registry);
+    struct rk_bytes names = {.data = row->key.data + 1, .size = row->key.size - 1};
+    const struct rk_bytes node = registry_key_take(&names);
+    struct registry_item item;
+
+    return *row->key.data == REGISTRY_ROW_KEPT && !registry_is_machine(from, node) &&
+           registry_get(&root, REGISTRY_NODE, node, REGISTRY_BYTES(""), &item);
+}
+
+void registry_drains_copy(struct registry *registry, raft_index index,
+                          const struct registry_root *from)
+{
+    static const uint8_t tables[] = {REGISTRY_ROW_KEPT, REGISTRY_ROW_MAINTENANCE};
+
+    for (size_t i = 0; i < sizeof(tables); i++) {
+        const struct omap_entry start = {.key = {.data = &tables[i], .size = 1}};
+        for (struct omap_entry row = start; row_next(registry->rows.root, &row);) {
+            if (!stays(registry, from, &row)) {
+                registry_end_remove(registry, row.key);
+                (void)omap_delete(&registry->rows, row.key);
+            }
+        }
+        for (struct omap_entry row = start; row_next(from->rows, &row);) {
+            row.create_index = row.modify_index = index;
+            if (!stays(registry, from, &row)) {
+                omap_put(&registry->rows, &row);
+                registry_end_add(registry, &row);
+            }
+        }
+    }
+}
