@@ -402,7 +402,7 @@ def test_cache_bridges_an_outage_and_a_replaced_cluster(shop):
     stop(wrapper)
     shop.run(*flags)
     expect(shop.heartbeat, ("passing", ""))
-    cli("snapshot", "restore", "backup")
+    cli("snapshot", "restore", "backup", "--yes")
     expect(shop.state, "passing 1")
     expect_events("start a, stop, start a, stop, start a")
 

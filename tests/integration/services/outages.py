@@ -195,7 +195,7 @@ def test_restore_logs_only_what_it_changes() -> None:
         put(node, "agent/check/pass/service:fails?node=h")
         put(node, "agent/service/deregister/returns?node=h")
         register(node, "later")
-        connection.request("PUT", "/v1/snapshot", backup)
+        connection.request("PUT", "/v1/snapshot?keep-services=false", backup)
         same(connection.getresponse().status, 200, "the restore")
         connection.close()
         stories = {"same": "registered", "returns": "registered -deregistered restore",

@@ -426,16 +426,20 @@ void cluster_back_up(void)
 void cluster_restore(void)
 {
     const struct backup *backup = &cluster.backup;
-    struct sm_command_restore step = {
-        .id = cluster.place.index, .number = backup->count, .level = backup->level};
+    const bool keeps_services = cluster.place.index % 4 != 0;
+    struct sm_command_restore step = {.id = cluster.place.index,
+                                      .number = backup->count,
+                                      .level = backup->level,
+                                      .options = keeps_services ? SM_RESTORE_KEEPS_SERVICES : 0};
 
-    trace("operator: restores the backup");
+    trace("operator: restores the backup%s", keeps_services ? "" : " with its instances");
     world.counts[COUNT_RESTORE]++;
     for (uint32_t i = 0; i < backup->count; i++) {
         step.digest =
             sm_restore_digest(step.digest, backup->types[i], rk_buf_bytes(&backup->bodies[i]));
     }
     (void)cluster_apply((struct sm_command){.type = SM_COMMAND_RESTORE_BEGIN_N, .restore = step});
+    step.options = 0;
     for (uint32_t i = 0; i < backup->count; i++) {
         step.number = i + 1;
         step.record_type = backup->types[i];

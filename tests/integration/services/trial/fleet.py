@@ -305,5 +305,9 @@ class Fleet(Model):
     def restore(self, age):
         """Restores the backup from the start of this burst, or of one that is `age` bursts older."""
         burst = max(1, self.burst - int(age))
-        self.command(self.operator, f"snapshot restore {burst}.rkb --yes")
+        self.command(self.operator, f"snapshot restore {burst}.rkb --no-keep-services")
         self.restored(burst)
+
+    def restore_data(self, age):
+        """The model does not learn of it, so every lookup must stay right."""
+        self.command(self.operator, f"snapshot restore {max(1, self.burst - int(age))}.rkb")

@@ -20,7 +20,8 @@ from network import Members, router_start
 
 WEIGHTS = {"provision": 4, "deploy": 10, "redeploy": 6, "crash": 4, "stop": 2, "deregister": 1, "drain": 4,
            "promote": 3, "delegate": 2, "leave": 8, "halt": 2, "boot": 3, "reboot": 3, "clone": 3, "move": 3,
-           "cut": 2, "reconnect": 6, "reset": 1, "elect": 2, "restore": 2, "reuse": 4}
+           "cut": 2, "reconnect": 6, "reset": 1, "elect": 2, "restore": 2, "restore_data": 2,
+           "reuse": 4}
 MACHINES_MAX, PROGRAMS_MAX = 6, 4  # that are on, and on each machine
 CHECKS, PROXIES = ("http", "tcp", "none"), ("proxy", "plain", "local")
 BOOTS = "same", "same", "moved", "replaced", "twin"
@@ -33,7 +34,7 @@ def possible_events(fleet, number):
     """Yields the kind of each event that can happen now, with the choices for each argument."""
     machines, port = fleet.machines.values(), [str(8000 + number)]
     has_room = sum(machine.is_on for machine in machines) < MACHINES_MAX
-    yield from [("elect", ["kill", "freeze", "cut"]), ("restore", "012")]
+    yield from [("elect", ["kill", "freeze", "cut"]), ("restore", "012"), ("restore_data", "012")]
     yield from [("leave", [label]) for label, laptop in fleet.laptops.items() if laptop.is_on]
     if has_room:
         yield "provision", [f"m{number}"], PROXIES
