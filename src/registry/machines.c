@@ -27,6 +27,14 @@ bool registry_is_machine(const struct registry_root *root, struct rk_bytes node)
     return true;
 }
 
+static void row_copy(struct registry *registry, const struct omap_entry *row)
+{
+    registry_end_remove(registry, row->key);
+    omap_put(&registry->rows, row);
+    registry_end_add(registry, row);
+}
+
+/* The item keeps its log indexes, which tell the order of registrations and the age of a check's result. */
 static void item_copy(struct registry *registry, raft_index index, const struct registry_root *from,
                       enum registry_kind kind, struct rk_bytes node, struct rk_bytes id)
 {
@@ -36,6 +44,7 @@ static void item_copy(struct registry *registry, raft_index index, const struct 
     registry_key_of(&key, kind, node, id);
     omap_item_read(omap_find(from->rows, registry_key_bytes(&key)), &row);
     registry_item_put(registry, index, &key, row.value, row.flags);
+    row_copy(registry, &row);
 }
 
 /* Removals come last, because a host goes with its last item, and the sessions with its check. */
@@ -90,8 +99,7 @@ static bool stays(const struct registry *registry, const struct registry_root *f
            registry_get(&root, REGISTRY_NODE, node, REGISTRY_BYTES(""), &item);
 }
 
-void registry_drains_copy(struct registry *registry, raft_index index,
-                          const struct registry_root *from)
+void registry_drains_copy(struct registry *registry, const struct registry_root *from)
 {
     static const uint8_t tables[] = {REGISTRY_ROW_KEPT, REGISTRY_ROW_MAINTENANCE};
 
@@ -104,10 +112,8 @@ void registry_drains_copy(struct registry *registry, raft_index index,
             }
         }
         for (struct omap_entry row = start; row_next(from->rows, &row);) {
-            row.create_index = row.modify_index = index;
             if (!stays(registry, from, &row)) {
-                omap_put(&registry->rows, &row);
-                registry_end_add(registry, &row);
+                row_copy(registry, &row);
             }
         }
     }

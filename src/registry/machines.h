@@ -13,13 +13,12 @@
 bool registry_item_is_of_machine(const struct registry_item *item);
 bool registry_is_machine(const struct registry_root *root, struct rk_bytes node);
 
-/* Makes the node, its instances and its checks equal to those in `from`, which must have the node. Items that are equal
- * already stay untouched. Returns the number of items in `from`. */
+/* Makes the node, its instances and its checks equal to those in `from`, which must have the node.
+ * Returns the number of items in `from`. */
 uint64_t registry_machine_copy(struct registry *registry, raft_index index,
                                const struct registry_root *from, struct rk_bytes node);
 
 /* Call this after the machines were copied. It does the same for the drains that are stored apart from any instance. */
-void registry_drains_copy(struct registry *registry, raft_index index,
-                          const struct registry_root *from);
+void registry_drains_copy(struct registry *registry, const struct registry_root *from);
 
 #endif

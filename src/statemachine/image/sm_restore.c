@@ -187,7 +187,7 @@ static void machines_copy_slice(const struct sm *sm, struct sm_restore *restore)
         count += machine_step(sm, restore);
     }
     if (restore->phase == MACHINES_DONE) {
-        registry_drains_copy(&successor->registry, restore->image.index, &present);
+        registry_drains_copy(&successor->registry, &present);
         registry_entry_end(&successor->registry);
         successor->registry.on_check_lost = sm_ties_lose;
         rk_buf_reset(&successor->losses.services); /* they had left the present state already */

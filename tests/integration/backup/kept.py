@@ -3,6 +3,7 @@ import json
 import os
 import random
 import re
+import socket
 import subprocess
 import threading
 import time
@@ -10,7 +11,7 @@ from pathlib import Path
 
 from harness.cases import cases_in, check, run_cases, same, setting
 from harness.cluster import Cluster
-from harness.waiting import wait_for
+from harness.waiting import wait_for, wait_for_value
 
 STABLE_LEADER = ["--election-timeout", "2s"]  # an election interrupts a restore
 ACL = ["--acl", "on"]
@@ -162,6 +163,25 @@ def test_drains_outlast_a_restore() -> None:
         operator.restore("drains.rkb")
         operator.register("absent")
         same([name for name in operator.names() if operator.get(f"health/service/{name}?passing")], ["lifted"])
+
+
+def test_kept_instances_keep_their_indexes_and_their_deadlines() -> None:
+    with Cluster("raftkvd", 1) as cluster, socket.socket() as program:
+        program.bind(("127.0.0.1", 0))
+        operator = Operator(cluster.nodes[0])
+        operator.register("steady", Check={"TTL": "1h", "Status": "passing"})
+        operator.run("snapshot save timers.rkb")
+        operator.register("silent", Check={"TTL": "3s", "Status": "passing"})
+        operator.register("probed", Check={"TCP": f"127.0.0.1:{program.getsockname()[1]}", "Interval": "1s"})
+        operator.register("drained")
+        operator.run("service maintenance drained on --for 3s --node h1")
+        before = operator.get("health/service/steady")
+        operator.restore("timers.rkb")
+        same(operator.get("health/service/steady"), before)
+        program.listen(128)
+        wait_for_value("the offers", lambda: [it for it in operator.names()
+                                              if operator.get(f"health/service/{it}?passing")],
+                       ["drained", "probed", "steady"])
 
 
 def test_instance_on_a_catalog_node_stays_if_it_has_a_check() -> None:
