@@ -77,18 +77,11 @@ static void announce_turn(struct node *node)
 }
 
 /* It goes on serving: tokens may have been switched off on purpose. */
-static void warn_of_open_door(struct node *node)
+static void warn_of_unenforced_acls(struct node *node)
 {
     enum { AGAIN_MS = 60000 };
 
     node->acl_warning_ms = node->context.now_ms + AGAIN_MS;
-    if (!options_is_on_loopback(node->context.options->peer_listen) &&
-        tls_modes(node->context.options->tls).peer != RK_PEER_TLS_REQUIRE) {
-        rk_log(RK_LOG_WARN, "acl", "peer_port_open",
-               RK_TEXT("cause", "the cluster uses ACL tokens, but without peer-tls = require "
-                                "anyone who can reach the peer port can bypass them"),
-               RK_END);
-    }
     if (node->context.options->acl == OPTIONS_ACL_OFF) {
         rk_log(RK_LOG_ERROR, "acl", "not_enforced",
                RK_TEXT("cause", "the cluster uses ACL tokens, but this node has acl = off and "
@@ -183,7 +176,7 @@ void node_turn(struct node *node)
     finish_work(node);
 
     if (node->blocking_queries.acl_index > 0 && context->now_ms >= node->acl_warning_ms) {
-        warn_of_open_door(node);
+        warn_of_unenforced_acls(node);
     }
     node_log_turn(&node->log);
     quota_turn(&node->proposals.quota, context, &node->peers);

@@ -63,6 +63,10 @@ static enum rk_status flag_next(const struct options_loading *loading, int *at, 
     if (ret->value != NULL) {
         return RK_OK;
     }
+    if (flag_is(ret, "insecure") && (*at >= loading->argc || loading->argv[*at][0] == '-')) {
+        ret->value = "yes";
+        return RK_OK;
+    }
     /* If another flag follows, the value is missing: "--node-id --data-dir x". */
     if (*at >= loading->argc || strncmp(loading->argv[*at], "--", 2) == 0) {
         return options_loading_refuse(loading, "command line", argument, NULL, "needs a value");

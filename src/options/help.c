@@ -83,7 +83,7 @@ static void flags_print(FILE *file)
                   "The check changes nothing, so it is safe while the node is running.");
     rk_wrap_entry(file, "--dev",
                   "Run a single-node cluster for development. The node uses a temporary data "
-                  "directory and deletes it on exit.");
+                  "directory and deletes it on exit. This implies `--insecure`.");
     rk_wrap_entry(file, "--help", "Print the flags and settings. The short form is `-h`.");
     rk_wrap_entry(file, "--version", "Print the version.");
 }

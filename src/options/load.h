@@ -20,6 +20,10 @@ struct options_loading {
 RK_MUST_USE enum rk_status options_read(int argc, char **argv, struct options *ret, char *message,
                                         size_t message_size);
 
+/* Refuses a client or peer port that is neither on loopback nor protected, unless `insecure` is set. Thread: any. */
+RK_MUST_USE enum rk_status options_ports_check(const struct options *options, char *message,
+                                               size_t message_size);
+
 /* Writes the message, "PLACE: KEY = VALUE: WHY", and returns RK_INVALID. */
 enum rk_status options_loading_refuse(const struct options_loading *loading, const char *place,
                                       const char *key, const char *value, const char *why);

@@ -262,6 +262,14 @@ static enum rk_status tls_check(const struct options_loading *loading)
          "client-certs", "require needs client-tls = require: plain clients show no certificate"},
         {options->client_certs == RK_CLIENT_CERTS_WANT && options->client_tls == RK_CLIENT_TLS_OFF,
          "client-certs", "want needs client-tls = accept or require"},
+        {options->tls_cert[0] != '\0' && options->client_tls == RK_CLIENT_TLS_OFF &&
+             options->peer_tls == RK_PEER_TLS_OFF,
+         "tls-cert",
+         "unused, so all traffic would be plaintext; set client-tls and peer-tls (to accept in a "
+         "running cluster, otherwise to require), or remove tls-cert"},
+        {has_client_cert && options->client_tls == RK_CLIENT_TLS_OFF, "client-tls-cert",
+         "unused, so clients would use plaintext; set client-tls, or remove client-tls-cert and "
+         "client-tls-key"},
     };
 
     for (size_t i = 0; i < sizeof(rules) / sizeof(rules[0]); i++) {
@@ -271,6 +279,34 @@ static enum rk_status tls_check(const struct options_loading *loading)
         }
     }
     return RK_OK;
+}
+
+enum rk_status options_ports_check(const struct options *options, char *message,
+                                   size_t message_size)
+{
+    const bool is_client_open = !options_is_on_loopback(options->client_listen) &&
+                                options->client_certs != RK_CLIENT_CERTS_REQUIRE &&
+                                (options->acl != OPTIONS_ACL_ON || options->acl_default_allow);
+    const bool is_peer_open =
+        !options_is_on_loopback(options->peer_listen) && options->peer_tls != RK_PEER_TLS_REQUIRE;
+    char why[512];
+
+    if (options->insecure || (!is_client_open && !is_peer_open)) {
+        return RK_OK;
+    }
+    snprintf(why, sizeof(why),
+             "any machine that reaches this address could read and change all data. Set up a "
+             "secured cluster with `raftkv cluster init`, or set %s%s%s. To run unprotected on a "
+             "trusted network, or until a running cluster is secured, set insecure = yes "
+             "(RAFTKV_INSECURE=yes, --insecure)",
+             is_peer_open ? "peer-tls = require" : "",
+             is_peer_open && is_client_open ? ", and " : "",
+             is_client_open ? "acl = on with acl-default-policy = deny (or client-certs = require)"
+                            : "");
+    options_refuse("configuration", is_client_open ? "client-listen" : "peer-listen",
+                   is_client_open ? options->client_listen : options->peer_listen, why, message,
+                   message_size);
+    return RK_INVALID;
 }
 
 /* What no row can say alone. */
@@ -304,11 +340,11 @@ static enum rk_status relations_check(const struct options_loading *loading)
                                       "needs acl = on");
     }
     if (options->acl_initial_token_file[0] != '\0' && options->peer_tls != RK_PEER_TLS_REQUIRE &&
-        !options->acl_insecure_peers) {
+        !options->insecure) {
         return options_loading_refuse(
             loading, "configuration", "acl-initial-token-file", NULL,
             "the peer ports accept writes without an ACL token: set peer-tls = require, or accept "
-            "the risk with acl-insecure-peers = yes");
+            "the risk with insecure = yes");
     }
     return tls_check(loading);
 }
@@ -414,6 +450,7 @@ enum rk_status options_read(int argc, char **argv, struct options *ret, char *me
     defaults_apply(ret);
     if (ret->dev) {
         ret->data_dir[0] = '\0'; /* so that dev_check() sees whether somebody sets it */
+        ret->insecure = true;    /* in a container, it listens on all addresses */
     }
     const uint32_t reap_default_ms = ret->reap_critical_after_ms;
     ret->reap_critical_after_ms = UINT32_MAX; /* beyond its range */
@@ -430,6 +467,9 @@ enum rk_status options_read(int argc, char **argv, struct options *ret, char *me
     }
     if (status == RK_OK) {
         status = relations_check(&loading);
+    }
+    if (status == RK_OK) {
+        status = options_ports_check(ret, message, message_size);
     }
     if (can_be_read_again(loading.config)) {
         ret->argc = argc;
@@ -470,7 +510,7 @@ enum rk_status options_load(int argc, char **argv, struct options *ret, char *me
 
 static bool begins_with(const char *text, const char *prefix)
 {
-    return strncmp(text, prefix, strlen(prefix)) == 0;
+    return strncasecmp(text, prefix, strlen(prefix)) == 0;
 }
 
 bool options_is_on_loopback(const char *address)

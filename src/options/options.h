@@ -54,6 +54,7 @@ struct options {
     char data_dir[OPTIONS_PATH_SIZE];
     char client_listen[OPTIONS_ADDRESS_SIZE];
     char peer_listen[OPTIONS_ADDRESS_SIZE];
+    bool insecure; /* the ports may be unprotected */
     char peer_advertise[OPTIONS_ADDRESS_SIZE];
     char client_advertise[OPTIONS_ADDRESS_SIZE];
     struct options_peer initial_cluster[OPTIONS_CLUSTER_MAX]; /* always includes node_id */
@@ -107,7 +108,6 @@ struct options {
     enum rk_peer_tls peer_tls;
     enum options_acl acl;
     bool acl_default_allow;
-    bool acl_insecure_peers;
     char acl_initial_token_file[OPTIONS_PATH_SIZE]; /* "": none */
     char dns_token[OPTIONS_SECRET_SIZE];            /* a secret; "": none */
     char dns_token_file[OPTIONS_PATH_SIZE];         /* "": none */

@@ -11,7 +11,7 @@ static bool is_reloaded(const char *key)
     static const char *const keys[] = {"tls-cert",        "tls-key",        "tls-ca",
                                        "client-tls",      "client-certs",   "peer-tls",
                                        "client-tls-cert", "client-tls-key", "check-tls-ca",
-                                       "check-tls-cert",  "check-tls-key"};
+                                       "check-tls-cert",  "check-tls-key",  "insecure"};
 
     for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
         if (strcmp(key, keys[i]) == 0) {

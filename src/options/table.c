@@ -61,15 +61,23 @@ static const struct options_row rows[] = {
      .kind = OPTIONS_ADDRESS,
      .value = "127.0.0.1:8500",
      AT(client_listen),
-     .help = "Address on which the node serves the HTTP API. Protect a non-loopback address with "
-             "ACLs or client certificates. Otherwise, the node logs a warning at startup."},
+     .help = "Address on which the node serves the HTTP API. An address other than loopback needs "
+             "`acl = on` with `acl-default-policy = deny`, or `client-certs = require`, or "
+             "`insecure = yes`."},
     {.key = "peer-listen",
      .kind = OPTIONS_ADDRESS,
      .value = "127.0.0.1:8300",
      AT(peer_listen),
-     .help = "Address on which the node accepts Raft traffic from other nodes. Unless `peer-tls` "
-             "is `require`, anyone who can connect to this address can act as a cluster member. "
-             "Keep the address on a trusted network."},
+     .help = "Address on which the node accepts Raft traffic from other nodes. An address other "
+             "than loopback needs `peer-tls = require` or `insecure = yes`."},
+    {.key = "insecure",
+     .kind = OPTIONS_SWITCH,
+     .value = "no",
+     .words = "no|yes",
+     AT(insecure),
+     .help = "If `yes`, the node starts even if `client-listen` or `peer-listen` is neither on "
+             "loopback nor protected. Anyone who can connect to such a port can read and change "
+             "all data. The setting turns no protection off. The flag needs no value."},
     {.key = "peer-advertise",
      .kind = OPTIONS_ADDRESS,
      .value = "",
@@ -399,7 +407,8 @@ static const struct options_row rows[] = {
      .example = "/etc/raftkv/node.pem",
      AT(tls_cert),
      .help = "PEM file with this node's certificate, followed by any intermediate CA certificates. "
-             "To be used for `peer-tls`, the certificate must include the name `server.raftkv`."},
+             "To be used for `peer-tls`, the certificate must include the name `server.raftkv`. "
+             "Requires `client-tls` or `peer-tls`."},
     {.key = "tls-key",
      .kind = OPTIONS_PATH,
      .value = "",
@@ -449,7 +458,7 @@ static const struct options_row rows[] = {
      AT(client_tls_cert),
      .help = "PEM file with a separate certificate for the client port, followed by any "
              "intermediate CA certificates. This certificate may come from any CA and does not "
-             "need the name `server.raftkv`."},
+             "need the name `server.raftkv`. Requires `client-tls`."},
     {.key = "client-tls-key",
      .kind = OPTIONS_PATH,
      .value = "",
@@ -506,15 +515,7 @@ static const struct options_row rows[] = {
      .help =
          "File that contains the secret of the first management token. If ACLs have never been "
          "bootstrapped, the leader bootstraps them with this secret. Use the same secret on all "
-         "nodes. Requires `acl = on`, and `peer-tls = require` or `acl-insecure-peers = yes`."},
-    {.key = "acl-insecure-peers",
-     .kind = OPTIONS_SWITCH,
-     .value = "no",
-     .words = "no|yes",
-     AT(acl_insecure_peers),
-     .help =
-         "If `yes`, `acl-initial-token-file` is allowed without `peer-tls = require`. Anyone who "
-         "can reach a peer port can then bypass ACLs."},
+         "nodes. Requires `acl = on`, and `peer-tls = require` or `insecure = yes`."},
     {.key = "dns-token",
      .kind = OPTIONS_SECRET,
      .value = "",

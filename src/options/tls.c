@@ -73,6 +73,12 @@ static enum rk_status read_again(const void *context, struct tls_settings *ret, 
     if (status == RK_OK && needs_restart(first, now, message, message_size)) {
         status = RK_INVALID;
     }
+    if (status == RK_OK) {
+        /* The node keeps listening where it started, whatever the file says now. */
+        memcpy(now->client_listen, first->client_listen, sizeof now->client_listen);
+        memcpy(now->peer_listen, first->peer_listen, sizeof now->peer_listen);
+        status = options_ports_check(now, message, message_size);
+    }
     settings_of(now, ret);
     rk_heap_free(now);
     return status == RK_OK ? options_keys_load(first, message, message_size) : status;

@@ -376,34 +376,6 @@ static void stop_all(struct lifecycle *life)
     rk_buf_done(&life->acl_bootstrap);
 }
 
-static bool is_loopback(const char *address)
-{
-    return strncmp(address, "127.", 4) == 0 || strncmp(address, "localhost:", 10) == 0 ||
-           strncmp(address, "[::1]:", 6) == 0;
-}
-
-static void warn_exposed(const struct options *options, const struct node *node)
-{
-    const bool enforces_acls = options->acl == OPTIONS_ACL_ON ||
-                               (options->acl == OPTIONS_ACL_AUTO && node_started_with_tokens(node));
-    const bool is_guarded = options->client_certs == RK_CLIENT_CERTS_REQUIRE ||
-                            (enforces_acls && !options->acl_default_allow);
-
-    if (!is_loopback(options->client_listen) && !is_guarded) {
-        rk_log(RK_LOG_WARN, "node", "client_api_exposed",
-               RK_TEXT("address", options->client_listen),
-               RK_TEXT("meaning",
-                       "anyone who can connect to this address can read and write every key"),
-               RK_END);
-    }
-    if (!is_loopback(options->peer_listen) && options->peer_tls != RK_PEER_TLS_REQUIRE) {
-        rk_log(RK_LOG_WARN, "node", "peer_api_exposed", RK_TEXT("address", options->peer_listen),
-               RK_TEXT("meaning",
-                       "anyone who can connect to this address can act as a cluster member"),
-               RK_END);
-    }
-}
-
 /* Right where a port is mapped; else one of the two was typed wrong, and nobody finds this node. */
 static void warn_advertised(const struct options *options)
 {
@@ -613,7 +585,6 @@ enum rk_status lifecycle_run(struct options *options, char *message, size_t mess
         (void)snprintf(message, message_size, "%s", life.message);
         return status;
     }
-    warn_exposed(options, life.node);
     warn_advertised(options);
     warn_leases(options);
     options_log_variables();

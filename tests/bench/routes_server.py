@@ -25,7 +25,7 @@ SLOW_POLICY = {"Steps": ["1", "100%"], "Bake": "1h", "ReadyTimeout": "1h"}
 # Without a disk, busy polling and snapshots, the threads run only when a request gives them work.
 FLAGS = ["--acl", "on", "--acl-default-policy", "deny", "--log-store", "memory", "--busy-poll", "off",
          "--http-threads", "1", "--snapshot-entries", "10000000", "--log-level", "error",
-         "--acl-insecure-peers", "yes"]
+         "--insecure"]
 
 
 class Request(NamedTuple):

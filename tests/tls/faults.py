@@ -96,6 +96,21 @@ def reload_says_what_needs_a_restart():
         same(node.reload(None)[0], 200)
 
 
+def reload_opens_no_port_unless_insecure():
+    node = Node(peer_tls="require", **FILES)
+    node.configure(peer_listen=f"0.0.0.0:{node.peer_port}", peer_advertise=node.peer)
+    with node:
+        says(node.reload(None, peer_tls="send")[1], b"insecure = yes")
+        # The node still listens on all addresses.
+        says(node.reload(None, peer_listen=node.peer)[1], b"peer-listen = 0.0.0.0")
+        same(node.status(None)["tls"]["peer"], "require")
+        same(node.reload(None, peer_listen=f"0.0.0.0:{node.peer_port}", insecure="yes")[0], 200)
+        same(node.status(None)["tls"]["peer"], "send")
+        same(node.reload(None, peer_tls="require", insecure="no")[0], 200)
+        node.reload(None, insecure="yes", max_txn_ops=7)
+        node.logs("event=restart_needed", "settings=max-txn-ops")
+
+
 def configuration_from_a_pipe_is_kept():
     node = Node(client_tls="accept", **FILES)
     node.words[-1] = "/dev/stdin"
@@ -213,6 +228,7 @@ def no_message_shows_the_dns_token():
 
 
 run(wrong_files_are_named, refused_reload_changes_nothing, configuration_from_a_pipe_is_kept,
+    reload_opens_no_port_unless_insecure,
     reload_says_what_needs_a_restart, reload_ends_streams_that_it_would_not_let_in,
     wrong_certificates_are_shut_out, reload_reaches_open_and_resumed_connections,
     wrong_protocol_is_named_at_both_ends, node_does_not_speak_to_who_is_no_peer,

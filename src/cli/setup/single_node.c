@@ -212,7 +212,7 @@ bool single_node_keep(const struct site *site, struct invitation *invitation)
     for (const struct options_row *row = rows; row < rows + count; row++) {
         const bool is_outdated =
             row->kind == OPTIONS_CLUSTER || row->kind == OPTIONS_SECRET ||
-            strcmp(row->key, "dns-token-file") == 0 ||
+            strcmp(row->key, "dns-token-file") == 0 || strcmp(row->key, "insecure") == 0 ||
             (row->kind == OPTIONS_ADDRESS && strcmp(row->key, "dns-listen") != 0);
         if (!is_outdated &&
             !settings_text_get(rk_buf_bytes(&text), row->key, value, sizeof(value)) &&

@@ -59,7 +59,8 @@ def test_open_ports_and_missing_acls():
         for words in ("tls init", "tls cert n1 --days 30", "encryption init keys"):
             cluster.must(words)
         node.flags += ["--client-listen", f"0.0.0.0:{node.port}", "--client-advertise", node.client,
-                       "--peer-listen", f"0.0.0.0:{node.peer_port}", "--peer-advertise", node.peer]
+                       "--peer-listen", f"0.0.0.0:{node.peer_port}", "--peer-advertise", node.peer,
+                       "--insecure"]
         cluster.restart(node, "--acl", "off")
         cluster.finds("no-client-tls", "warning", "n1", "client-tls is off")
         cluster.finds("no-peer-tls", "warning", "n1", "peer-tls is off")

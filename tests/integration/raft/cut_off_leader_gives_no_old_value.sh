@@ -24,7 +24,7 @@ ip netns add "$tag-1" 2>/dev/null || skip "no network namespaces here"
 ip link add "$tag-b" type bridge 2>/dev/null || skip "no bridges here"
 ip addr add "$net.254/24" dev "$tag-b"
 ip link set "$tag-b" up
-cluster_new 3
+cluster_new 3 --insecure
 INITIAL=
 for i in 1 2 3; do
     [ $i = 1 ] || ip netns add "$tag-$i"

@@ -29,6 +29,8 @@ class Node:
         self.data_dir, self.log_path = f"{directory}/d{number}", f"{directory}/{self.name}.log"
         self.wrapper, self.flags = [], list(flags)
         self.environment = dict(os.environ, RK_LOOPBACK_ONLY="1")
+        if host != HOST:
+            self.environment["RAFTKV_INSECURE"] = "yes"  # unlike the flag, this also suits the previous release
         self.process, self.is_paused, self.log_start = None, False, 0
 
     def __enter__(self):

@@ -1,7 +1,8 @@
-/* Settings for access control: allowed-origins, allowed-hosts, trusted-proxies, dns-recursors and dns-token-file. */
+/* Settings for access control: insecure, allowed-origins, allowed-hosts, trusted-proxies, dns-recursors and dns-token-file. */
 #include <string.h>
 
-#include "options/options.h"
+#include "base/array.h"
+#include "options/load.h"
 #include "support/run.h"
 
 enum { ARGUMENT_SIZE = 512 };
@@ -26,6 +27,64 @@ static void expect_refusal(const char *first, const char *second, const char *te
     ck_assert_msg(strstr(message, text) != NULL, "no %s in: %s", text, message);
     ck_assert_ptr_null(strstr(message, "s3cret"));
 }
+
+#define CLIENT "--client-listen=0.0.0.0:85 "
+#define PEER   "--peer-listen=10.0.0.1:83 "
+#define FILES  "--tls-cert=c --tls-key=k --tls-ca=a "
+#define OWN    "--client-tls-cert=c --client-tls-key=k "
+
+static const struct {
+    const char *flags;
+    const char *refusal; /* NULL if the flags are accepted */
+} exposures[] = {
+    {CLIENT, "client-listen = 0.0.0.0:85: any machine"},
+    {CLIENT, "`raftkv cluster init`"},
+    {CLIENT, "insecure = yes"},
+    {"--client-listen=[::]:85", "client-listen"},
+    {"--client-listen=localhost.example:85", "client-listen"},
+    {CLIENT "--acl=on", NULL},
+    {CLIENT "--acl=on --acl-default-policy=allow", "client-listen"},
+    {CLIENT FILES "--client-tls=require", "client-listen"},
+    {CLIENT FILES "--client-tls=require --client-certs=want", "client-listen"},
+    {CLIENT FILES "--client-tls=require --client-certs=require", NULL},
+    {PEER "--acl=on", "peer-listen = 10.0.0.1:83: any machine"},
+    {PEER FILES "--peer-tls=send", "or set peer-tls = require. "},
+    {PEER FILES "--peer-tls=require", NULL},
+    {CLIENT PEER, "peer-tls = require, and acl = on"},
+    {CLIENT PEER "--insecure", NULL},
+    {"--insecure " CLIENT PEER, NULL},
+    {"--insecure yes " CLIENT, NULL},
+    {"--insecure no " CLIENT, "client-listen"},
+    {CLIENT PEER "--dev", NULL},
+    {CLIENT "--dev --insecure=no", "client-listen"},
+    {"--client-listen=LocalHost:85 --peer-listen=[::1]:83 --dns-listen=0.0.0.0:86", NULL},
+    {"--acl=on --acl-initial-token-file=t", "accept the risk with insecure = yes"},
+    {FILES, "tls-cert: unused"},
+    {FILES "--insecure", "tls-cert: unused"},
+    {FILES "--peer-tls=accept", NULL},
+    {FILES "--client-tls=accept", NULL},
+    {FILES OWN "--peer-tls=require", "client-tls-cert: unused"},
+    {OWN "--client-tls=accept", NULL},
+};
+
+START_TEST(open_port_or_unused_certificate_is_refused)
+{
+    char line[ARGUMENT_SIZE];
+    char *argv[16];
+    char *rest = line;
+    int argc = 0;
+
+    (void)snprintf(line, sizeof(line), "raftkvd --node-id=n1 %s", exposures[_i].flags);
+    while ((argv[argc] = strtok_r(rest, " ", &rest)) != NULL) {
+        argc++;
+    }
+    const char *refusal = exposures[_i].refusal;
+    const enum rk_status status = options_read(argc, argv, &options, message, sizeof(message));
+    ck_assert_msg(refusal == NULL ? status == RK_OK
+                                  : status == RK_INVALID && strstr(message, refusal) != NULL,
+                  "%s: %s", exposures[_i].flags, status == RK_OK ? "accepted" : message);
+}
+END_TEST
 
 START_TEST(allowed_origins_and_hosts_are_validated)
 {
@@ -57,7 +116,7 @@ START_TEST(proxy_on_localhost_is_trusted_at_both_loopback_addresses)
                    "127.0.0.0/8,::1");
     expect_proxies(localhost, "--trusted-proxies=::1,127.0.0.1", "::1,127.0.0.1");
     expect_proxies(localhost, "--trusted-proxies=127.0.0.2", "127.0.0.2");
-    expect_proxies("--client-listen=[::]:85", "--trusted-proxies=::1", "::1");
+    expect_proxies("--client-listen=[::1]:85", "--trusted-proxies=::1", "::1");
 }
 END_TEST
 
@@ -120,6 +179,8 @@ END_TEST
 
 TEST_SUITE(options_access)
 {
+    tcase_add_loop_test(tcase, open_port_or_unused_certificate_is_refused, 0,
+                        RK_COUNT_OF(exposures));
     tcase_add_test(tcase, dns_recursors_are_ip_addresses_with_optional_ports);
     tcase_add_test(tcase, proxy_on_localhost_is_trusted_at_both_loopback_addresses);
     tcase_add_test(tcase, full_list_of_proxies_stays_as_it_is);
