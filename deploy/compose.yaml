@@ -1,5 +1,6 @@
 # Runs a three-node cluster on one machine: docker compose -f deploy/compose.yaml up
 # The client ports are published only on loopback, and the peer ports are not published.
+# The nodes have no ACLs, so every container in their network can read and change all data.
 name: raftkv
 
 x-node: &node
@@ -19,6 +20,7 @@ x-node: &node
 
 x-cluster: &cluster
   RAFTKV_INITIAL_CLUSTER: n1=n1:8300,n2=n2:8300,n3=n3:8300
+  RAFTKV_INSECURE: "yes"
 
 services:
   n1:

@@ -1,7 +1,8 @@
 # Runs a three-node cluster in Kubernetes: kubectl apply -f deploy/kubernetes.yaml
 # Build the image from deploy/Dockerfile. Either push it to a registry and set `image` below, or load it
 # onto every Kubernetes node.
-# TLS and ACLs are off; kustomization.yaml adds TLS. The NetworkPolicy restricts the peer port to the RaftKV
+# It sets RAFTKV_INSECURE: TLS and ACLs are off, so any pod can read and change all data. For a secured cluster,
+# use the chart; kustomization.yaml adds only TLS. The NetworkPolicy restricts the peer port to the RaftKV
 # pods, provided that your network plugin enforces network policies.
 # Generated from the chart in deploy/helm by `make update-manifests`.
 apiVersion: networking.k8s.io/v1
@@ -102,8 +103,7 @@ spec:
           env:
             - name: POD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
-            # Empty pods must not outvote one that has data.
-            - {name: RAFTKV_BOOTSTRAP_WAIT, value: all}
+            - {name: RAFTKV_INSECURE, value: "yes"}
           args:
             - --node-id=$(POD_NAME)
             # Use a subdirectory of the volume, so that the node owns it and can restrict its permissions.

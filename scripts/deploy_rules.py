@@ -124,6 +124,14 @@ def compose_comes_back():
             yield f"compose.yaml: {name} is killed before it has answered"
 
 
+def compose_publishes_only_on_loopback() -> Iterator[str]:
+    for name, service in yaml.safe_load(read("deploy/compose.yaml"))["services"].items():
+        if service["environment"].get("RAFTKV_INSECURE") != "yes":
+            yield f"compose.yaml: {name} does not start without RAFTKV_INSECURE"
+        if not all(port.startswith("127.0.0.1:") for port in service["ports"]):
+            yield f"compose.yaml: {name} publishes an unprotected port to other machines"
+
+
 def compose_builds_image_once() -> Iterator[str]:
     services = yaml.safe_load(read("deploy/compose.yaml"))["services"].values()
     for image in {service["image"] for service in services}:
@@ -185,6 +193,7 @@ def units_wait_for_the_network():
 
 
 RULES = (context_has_sources_only, images_are_of_this_version, health_check_has_time, compose_comes_back,
+         compose_publishes_only_on_loopback,
          compose_builds_image_once, image_has_ca_certificates, health_check_finds_the_node,
          pod_ends_in_time, probes_fit, names_are_those_of_the_pods, units_wait_for_the_network)
 

@@ -11,6 +11,9 @@ tlsSecret: ""         # ca.pem, node.pem and node-key.pem
 aclSecret: ""         # admin.token, the first management token; needs tlsSecret
 encryptionSecret: ""  # encryption.keys
 
+# The chart needs tlsSecret and aclSecret, unless this is true. Without them, any pod can read and change all data.
+insecure: false
+
 # Further settings of raftkvd, such as {log-level: debug}. Anyone who can read the pods can read them.
 # Quote "on" and "off", which YAML would read as booleans.
 settings: {}

@@ -18,7 +18,8 @@ DEPLOY = SOURCE / "deploy"
 
 
 def render(name: str = "raftkv", status: int = 0, **values: object) -> str:
-    return run("helm", "template", name, DEPLOY / "helm", "-f", "-", text=yaml.dump(values), status=status)
+    text = yaml.dump({"insecure": True} | values)
+    return run("helm", "template", name, DEPLOY / "helm", "-f", "-", text=text, status=status)
 
 
 def stateful_set(text: str) -> Any:
@@ -48,14 +49,15 @@ def test_dependency_selects_only_its_own_pods() -> None:
     Path("shop/Chart.yaml").write_text("apiVersion: v2\nname: shop\nversion: 1.0.0\n")
     for label, expected in ("", "shop-raftkv"), ("shop", "shop"):
         text = run("helm", "template", "shop", "shop", "--set=raftkv.admissionPolicy=true",
-                   f"--set=raftkv.appLabel={label}")
+                   f"--set=raftkv.appLabel={label},raftkv.insecure=true")
         same(set(re.findall(r'app: "(.*)"', text)), {expected})
 
 
 def test_user_is_chosen_or_assigned() -> None:
     for flag, expected in [("--set=userId=null", "8500"), ("--set=userId=1000650000", "1000650000"),
                            ("--set=userId=assigned", ""), ("--api-versions=security.openshift.io/v1", "")]:
-        text = run("helm", "template", "kv", DEPLOY / "helm", "--set=backup.claim=backups", flag)
+        text = run("helm", "template", "kv", DEPLOY / "helm", "--set=backup.claim=backups,insecure=true",
+                   flag)
         same(re.findall(r"(?:runAsUser|runAsGroup|fsGroup): (.*)", text), expected.split() * 6, flag)
 
 
@@ -66,7 +68,8 @@ def test_last_member_accepts_its_settings() -> None:
     name = "n" * 52
     for members, secret in itertools.product((1, 3, 5), ("", "keys")):
         spec = stateful_set(render(name, members=members, tlsSecret=secret, aclSecret=secret,
-                                   encryptionSecret=secret, settings={"max-state-size": 200000000}))
+                                   encryptionSecret=secret, insecure=not secret,
+                                   settings={"max-state-size": 200000000}))
         container = spec["template"]["spec"]["containers"][0]
         flags = [flag.replace("$(POD_NAME)", f"{name}-{members - 1}").replace("/var/lib/raftkv/", "")
                  for flag in container["args"]]
@@ -75,13 +78,10 @@ def test_last_member_accepts_its_settings() -> None:
         run("env", "-i", *variables, BUILD / "raftkvd", "--check-config", *flags)
 
 
-def test_founding_waits_for_all_pods_which_can_find_each_other() -> None:
+def test_pods_find_each_other_before_the_founding() -> None:
     """No pod is ready before the founding, so neither their start nor their names may depend on readiness."""
     text = render()
     spec = stateful_set(text)
-    [container] = spec["template"]["spec"]["containers"]
-    check({"name": "RAFTKV_BOOTSTRAP_WAIT", "value": "all"} in container["env"], str(container["env"]))
-    check("bootstrap-wait" not in str(container["args"]), "the image of 0.4.0 would reject the flag")
     same(spec["podManagementPolicy"], "Parallel")
     [peers] = [item["spec"] for item in yaml.safe_load_all(text)
                if item["metadata"]["name"] == spec["serviceName"]]
@@ -130,6 +130,11 @@ def test_backup_job_is_optional_and_no_member() -> None:
           "the Services would select the backup pod")
     # A null removes the default, as --reuse-values does for a release of an older chart.
     same(cron_job("n" * 52, backup={"claim": "backups", "schedule": None, "keep": None}), job)
+
+
+def test_backup_job_with_a_token_names_a_plain_port() -> None:
+    text = render(tlsSecret="tls", aclSecret="acl", settings={"client-tls": "off"}, backup={"claim": "kept"})
+    check('"http://raftkv-0.raftkv-nodes:8500,' in text, "with a token, the address would mean HTTPS")
 
 
 def run_backup_job(node: Node, **values: Any) -> list[Path]:
@@ -189,7 +194,7 @@ def test_restore_job_prepares_the_first_volume() -> None:
     os.makedirs(f"{root}/etc/raftkv/encryption")
     keys = f"{root}/etc/raftkv/encryption/encryption.keys"
     run(BUILD / "raftkv", "encryption", "init", keys)
-    flags = [f"--encryption-key-file={keys}", "--bootstrap-wait=all"]
+    flags = [f"--encryption-key-file={keys}"]
     with Cluster(BUILD / "raftkvd", 1, flags) as lost:
         lost.nodes[0].request("PUT", "/v1/kv/kept", "1")
         run(BUILD / "raftkv", "snapshot", "save", f"{root}/var/lib/raftkv-backups/last.rkb",
@@ -201,6 +206,9 @@ def test_restore_job_prepares_the_first_volume() -> None:
     members = stateful_set(render(**values))
     claim, [template] = objects["PersistentVolumeClaim"], members["volumeClaimTemplates"]
     same((claim["metadata"]["name"], claim["spec"]), ("data-raftkv-0", template["spec"]))
+    notes = claim["metadata"]["annotations"]
+    check(notes["helm.sh/resource-policy"] == "keep"
+          and "Prune=false" in notes["argocd.argoproj.io/sync-options"], "clearing restore deletes the claim")
     [job] = objects["Job"]["spec"]["template"]["spec"]["containers"]
     [member] = members["template"]["spec"]["containers"]
     for flag in "--data-dir=", "--initial-cluster=":
@@ -218,10 +226,24 @@ def test_restore_job_prepares_the_first_volume() -> None:
         same([node.request("GET", "/v1/kv/kept?raw").body for node in cluster.nodes], [b"1"] * 3)
 
 
+def test_open_cluster_needs_insecure() -> None:
+    tls: dict[str, Any] = {"tlsSecret": "tls"}
+    both = tls | {"aclSecret": "acl"}
+    for values in ({}, tls, {"restore": "last.rkb", "backup": {"claim": "backups"}},
+                   both | {"settings": {"peer-tls": "send"}}, both | {"settings": {"acl": "auto"}},
+                   both | {"settings": {"acl-default-policy": "allow"}}):
+        error = render(status=1, insecure=None, **values)  # as in a release of an older chart
+        check("insecure=true" in error, error)
+        render(**values)
+    for values in both, tls | {"settings": {"client-certs": "require"}}, tls | {"settings": {"acl": "on"}}:
+        check("INSECURE" not in render(insecure=False, **values), f"insecure with {values}")
+    run("helm", "template", "raftkv", DEPLOY / "helm", status=1)
+
+
 def test_bad_values_are_named() -> None:
     cases: dict[str, Any] = {"members": 2, "aclSecret": "acl", "tlsSecrets": "tls", "name": "a.b",
                              "settings": {"busy-poll": False}, "zoneSpread": "yes", "admissionPolicy": "on",
-                             "backup": {"keep": 0}, "restore": "last.rkb"}
+                             "backup": {"keep": 0}, "restore": "last.rkb", "insecure": "no"}
     for field, value in cases.items():
         error = render(status=1, **{field: value})
         check(field in error, error)

@@ -93,7 +93,7 @@ def test_new_container_continues_with_the_volume() -> None:
 
 def test_mounted_folder_works_with_the_printed_remedy() -> None:
     run("install", "-d", "-o", "1000", "folder")
-    flags = "-v", f"{Path.cwd()}/folder:/var/lib/raftkv", "-p", "8500:8500", IMAGE
+    flags = "-v", f"{Path.cwd()}/folder:/var/lib/raftkv", "-p", "8500:8500", IMAGE, "--insecure"
     error = run("sh", "-c", '! docker run "$@" 2>&1', "sh", *flags)
     check("--user" in error, error)
     same(keeps_data("--user=1000", *flags), True)

@@ -124,7 +124,8 @@ def test_member_with_a_lost_volume_is_replaced() -> None:
 def test_other_sizes_and_the_plain_manifests_are_accepted() -> None:
     shell("kubectl -n prod apply -f deploy/kubernetes.yaml --dry-run=server --warnings-as-errors")
     for members in (1, 5):
-        shell(f"helm install size{members} deploy/helm -n raftkv --set members={members} --wait")
+        shell(f"helm install size{members} deploy/helm -n raftkv --set members={members},insecure=true "
+              "--wait")
         wait_for_value("ready members", lambda: sum(pod.is_ready for pod in kubelet.pods[-members:]), members)
 
 

@@ -23,7 +23,7 @@ def kubectl(command: str, status: int = 0) -> str:
 class Release:
     def __init__(self, name: str, *flags: str, members: int = 3, chart: Path = CHART) -> None:
         self.name, self.members = name, members
-        run("helm", "install", name, chart, f"--set=members={members}", *flags)
+        run("helm", "install", name, chart, f"--set=members={members},insecure=true", *flags)
         wait_for_value("the pods", lambda: len(self.pods()), members)
         self.seen = self.pods()
         for number in range(members):
@@ -149,6 +149,16 @@ def test_terminating_member_counts_as_down_and_can_be_removed() -> None:
     release.expect_replacements(0)
 
 
+def test_members_start_only_after_the_restore_has_succeeded() -> None:
+    run("helm", "install", "rebuilt", CHART, "--set=insecure=true,backup.claim=backups,restore=last.rkb")
+    clear = "helm", "upgrade", "rebuilt", CHART, "--reuse-values", "--set=restore="
+    error = run(*clear, status=1)
+    check("has not succeeded" in error, error)
+    kubectl("""patch job rebuilt-restore --subresource=status -p {"status":{"succeeded":1}}""")
+    run(*clear)
+    kubectl("get statefulset/rebuilt pvc/data-rebuilt-0")
+
+
 def test_older_release_is_upgraded_without_cluster_wide_permissions() -> None:
     old = Path(shutil.copytree(CHART, "old"))
     for name in "admission.yaml", "backup.yaml":
@@ -159,7 +169,7 @@ def test_older_release_is_upgraded_without_cluster_wide_permissions() -> None:
     check("no admission policy" in notes, notes)
     release.expect_replacements(2, 1, 0)
     same(json.loads(kubectl("get cronjob older-backup -o json"))["spec"]["schedule"], "17 3 * * *")
-    run("helm", "upgrade", "older", CHART, OWNER, CHANGE)
+    run("helm", "upgrade", "older", CHART, OWNER, CHANGE, "--set=insecure=true")
 
     release.upgrade(POLICY)
     release.set_ready(0, False)

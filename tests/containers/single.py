@@ -29,14 +29,20 @@ def container(name: str, address: str, *flags: str) -> Iterator[None]:
 
 
 def test_recreated_container_keeps_its_data_and_advertises_its_new_address() -> None:
-    with container("first", "172.17.0.2"):
+    with container("first", "172.17.0.2", "--insecure"):
         run("raftkv", "kv", "put", "color", "blue")
-    with container("second", "172.17.0.3"):
+    with container("second", "172.17.0.3", "--insecure"):
         same(run("raftkv", "kv", "get", "color").strip(), "blue")
         wait_for("the new addresses", lambda: '"172.17.0.3:8300","client_address":"172.17.0.3:8500"'
                  in run("curl", "-sf", "localhost:8500/v1/cluster/members"))
-    error = run("env", *VARIABLES, "raftkvd", "--node-id=other", status=1)
+    error = run("env", *VARIABLES, "raftkvd", "--node-id=other", "--insecure", status=1)
     check("belongs to node first" in error, error)
+
+
+def test_image_is_closed_by_default() -> None:
+    error = run("env", *VARIABLES, "raftkvd", "--check-config", status=1)
+    check("RAFTKV_INSECURE=yes" in error, error)
+    run("env", *VARIABLES, "RAFTKV_INSECURE=yes", "raftkvd", "--check-config")
 
 
 def test_dev_mode_keeps_nothing() -> None:

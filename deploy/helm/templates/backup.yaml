@@ -13,8 +13,9 @@
 {{- $tokenSecret := $backup.tokenSecret | default .Values.aclSecret }}
 {{- /* Every certificate lists the names of the members, but it need not list that of the client Service. */}}
 {{- $addresses := list }}
+{{- $scheme := empty $tlsFiles | ternary "http" "https" }}
 {{- range until (int .Values.members) }}
-  {{- $addresses = append $addresses (printf "%s-%d.%s-nodes:8500" $name . $name) }}
+  {{- $addresses = append $addresses (printf "%s://%s-%d.%s-nodes:8500" $scheme $name . $name) }}
 {{- end -}}
 apiVersion: batch/v1
 kind: CronJob

@@ -6,7 +6,10 @@ apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
   name: data-{{ $name }}-0
-  annotations: {helm.sh/resource-policy: keep}
+  # The claim leaves the chart's output when `restore` is cleared.
+  annotations:
+    helm.sh/resource-policy: keep
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
   accessModes: [ReadWriteOnce]
   {{- with .Values.storageClass }}

@@ -61,8 +61,9 @@ spec:
           env:
             - name: POD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
-            # Empty pods must not outvote one that has data.
-            - {name: RAFTKV_BOOTSTRAP_WAIT, value: all}
+            {{- if .Values.insecure }}
+            - {name: RAFTKV_INSECURE, value: "yes"}
+            {{- end }}
             {{- if $secrets.tls }}
             - {name: RAFTKV_TLS_CA, value: /etc/raftkv/tls/ca.pem}
             - {name: RAFTKV_TLS_CERT, value: /etc/raftkv/tls/node.pem}
