@@ -109,7 +109,7 @@ def test_members_spread_over_zones() -> None:
 def test_cluster_wide_objects_are_rendered_only_on_request() -> None:
     """Argo CD tells `helm template` which APIs the cluster has."""
     def kinds(*flags: str) -> set[str]:
-        text = run("helm", "template", "raftkv", DEPLOY / "helm", *flags,
+        text = run("helm", "template", "raftkv", DEPLOY / "helm", "--set=insecure=true", *flags,
                    "--api-versions=admissionregistration.k8s.io/v1/ValidatingAdmissionPolicy")
         return {item["kind"] for item in yaml.safe_load_all(text)}
     namespaced = {"NetworkPolicy", "PodDisruptionBudget", "Service", "StatefulSet"}
