@@ -69,7 +69,7 @@ def ca_is_rotated_through_one_address():
 
 
 def members_that_cannot_be_listed_are_counted():
-    with three_members(acl="on") as nodes:
+    with three_members(acl="on", peer_tls="accept") as nodes:
         root = raftkv(nodes, "acl", "bootstrap", "--insecure-peers").stdout.strip()
         Path("agent.hcl").write_text('agent_prefix "" { policy = "write" }')
         raftkv(nodes, "acl", "policy", "create", "agent", "agent.hcl", "--token", root)

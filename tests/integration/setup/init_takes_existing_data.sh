@@ -89,7 +89,7 @@ machine_kill m4
 
 note "a single node"
 single_node_start m5
-echo 'max-txn-ops = 77' >>m5/raftkv.conf
+printf '%s\n' 'max-txn-ops = 77' 'insecure = yes' >>m5/raftkv.conf
 must kv put a 1 --addr "$NET.9"
 must kv put b 2 --addr "$NET.9"
 curl -sf -o /dev/null -X PUT "http://$NET.9:8500/v1/catalog/register" \
@@ -107,5 +107,6 @@ raftkv cluster invite "n6=$NET.6" --dir m5 --timeout 1m | raftkv cluster join --
 expect_voters m5 "n6 single"
 expect_keys m6 --token-file m5/private/management.token
 grep -qx 'max-txn-ops = 77' m6/raftkv.conf || fail "the single node's setting is lost"
+! grep ^insecure m5/raftkv.conf m6/raftkv.conf || fail "the secured cluster stays insecure"
 wait_for 30 "the old data to be encrypted" on m5 encryption status >/dev/null 2>&1
 machines_finish
