@@ -79,8 +79,12 @@ copy_remove() {
 }
 
 refuse() { # UNIT PROGRAM
-    echo "raftkv: the new $2 would not start with the settings of $1:"
+    echo "raftkv: the new $2 would not work with the settings of $1:"
     grep -s . "$output" || echo "'journalctl -u $copy' shows the cause"
+    if grep -qs RAFTKV_INSECURE "$output"; then
+        echo "raftkv: 0.9.0 refuses the line in raftkv.conf, so use the variable: run 'systemctl edit $1', and add" \
+            "'Environment=RAFTKV_INSECURE=yes' below '[Service]'."
+    fi
     echo "raftkv: nothing was installed. Correct the setting, and repeat the installation. 'systemctl cat $1' shows" \
         "the unit's flags, variables and files. To skip this check, run the command with 'sudo RAFTKV_SKIP_CHECK=1'."
     exit 1
@@ -115,3 +119,4 @@ umask 077 # the copy may hold secrets from a drop-in
 if [ -e "$etc/raftkv.conf" ] || [ ! -e "$etc/raftkv.conf.before-setup" ]; then
     unit_check raftkvd.service raftkvd --check-config
 fi
+unit_check raftkv-proxy.service raftkv --dry-run

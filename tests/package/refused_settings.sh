@@ -1,5 +1,5 @@
 #!/bin/bash
-# refused_settings.sh ETC INSTALLER... -- the installer refuses settings with which the new node would not start, and
+# refused_settings.sh ETC INSTALLER... -- the installer refuses settings with which the new node or proxy would not work, and
 # leaves the installed node alone. installed.sh and drill.sh run this as root on a booted system with a ready node,
 # whose raftkv.conf is in ETC. In the end, the new version is installed.
 set -eu
@@ -10,6 +10,8 @@ CONF=$1/raftkv.conf
 INSTALLER=("${@:2}")
 PROGRAM=$(PATH=/usr/local/bin:/usr/bin command -v raftkvd)
 DROP_IN=/etc/systemd/system/raftkvd.service.d/test.conf
+PROXY_DROP_IN=/etc/systemd/system/raftkv-proxy.service.d/test.conf
+TOKEN=$1/proxy.token
 ADVICE='remove this setting'
 FILES=$(mktemp -d /srv/settings-XXXXXX)
 chmod 755 "$FILES"
@@ -48,6 +50,10 @@ echo 'feature-level-max = 13' >>"$CONF"
 is_refused "raftkv.conf.*$ADVICE"
 sed -i '$d' "$CONF"
 
+printf '%s\n' 'client-listen = 0.0.0.0:8500' >"$FILES/open"
+drop_in ExecStart= "ExecStart=$PROGRAM --config $FILES/open"
+is_refused 'systemctl edit raftkvd.*RAFTKV_INSECURE=yes'
+
 # The installed version could not restart with this one either.
 drop_in Environment=RAFTKV_LOG_LEVL=info
 is_refused 'did you mean RAFTKV_LOG_LEVEL'
@@ -85,7 +91,23 @@ for folder in %d /run/credentials/raftkvd.service; do
     says '^1$' grep -c '' "$FILES/starts"
 done
 
-rm -r $DROP_IN "$FILES"
+# A proxy of 0.9.0 spoke plain HTTP to this address, which now means HTTPS.
+proxy_addr_set() { # ADDRESS
+    printf '%s\n' '[Service]' Environment=PROXY_PORT=8599 "Environment=RAFTKV_ADDR=$1" >$PROXY_DROP_IN
+}
+mkdir -p "${PROXY_DROP_IN%/*}"
+echo secret | install -m 644 /dev/stdin "$TOKEN"
+proxy_addr_set 127.0.0.1:8500
+systemctl daemon-reload
+systemctl start raftkv-proxy
+proxy_addr_set 10.255.0.1
+is_refused 'without a scheme'
+proxy_addr_set http://127.0.0.1:8500
+is_installed
+systemctl is-active raftkv-proxy
+systemctl stop raftkv-proxy
+
+rm -r $DROP_IN $PROXY_DROP_IN "$TOKEN" "$FILES"
 systemctl daemon-reload
 systemctl restart raftkvd
 eventually says ^ready unit StatusText
