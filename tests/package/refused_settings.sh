@@ -92,17 +92,15 @@ for folder in %d /run/credentials/raftkvd.service; do
 done
 
 # A proxy of 0.9.0 spoke plain HTTP to this address, which now means HTTPS.
-proxy_addr_set() { # ADDRESS
-    printf '%s\n' '[Service]' Environment=PROXY_PORT=8599 "Environment=RAFTKV_ADDR=$1" >$PROXY_DROP_IN
-}
 mkdir -p "${PROXY_DROP_IN%/*}"
+printf '%s\n' '[Service]' "Environment=PROXY_PORT=8599 RAFTKV_CLIENT_ENV=$FILES/client.env" >$PROXY_DROP_IN
 echo secret | install -m 644 /dev/stdin "$TOKEN"
-proxy_addr_set 127.0.0.1:8500
+echo RAFTKV_ADDR=127.0.0.1 | install -m 644 /dev/stdin "$FILES/client.env"
 systemctl daemon-reload
 systemctl start raftkv-proxy
-proxy_addr_set 10.255.0.1
+echo RAFTKV_ADDR=10.255.0.1 >"$FILES/client.env"
 is_refused 'without a scheme'
-proxy_addr_set http://127.0.0.1:8500
+echo RAFTKV_ADDR=http://127.0.0.1:8500 >"$FILES/client.env"
 is_installed
 systemctl is-active raftkv-proxy
 systemctl stop raftkv-proxy
