@@ -30,7 +30,7 @@ class Node:
         self.wrapper, self.flags = [], list(flags)
         self.environment = dict(os.environ, RK_LOOPBACK_ONLY="1")
         if host != HOST:
-            self.environment["RAFTKV_INSECURE"] = "yes"  # unlike the flag, this also suits the previous release
+            self.environment["RAFTKV_INSECURE"] = "yes"  # the previous release refuses the flag
         self.process, self.is_paused, self.log_start = None, False, 0
 
     def __enter__(self):

@@ -161,10 +161,9 @@ END_TEST
 
 START_TEST(advertised_addresses_default_to_those_listened_on)
 {
-    ck_assert_int_eq(
-        LOAD_NAMED("--insecure", "--peer-listen=10.0.0.1:83", "--client-listen=[::1]:85"), RK_OK);
+    ck_assert_int_eq(LOAD_NAMED("--peer-listen=127.0.0.2:83", "--client-listen=[::1]:85"), RK_OK);
 
-    ck_assert_str_eq(options.peer_advertise, "10.0.0.1:83");
+    ck_assert_str_eq(options.peer_advertise, "127.0.0.2:83");
     ck_assert_str_eq(options.client_advertise, "[::1]:85");
 }
 END_TEST
@@ -172,16 +171,13 @@ END_TEST
 /* A node that listens on every interface is known to the others as initial-cluster has it. */
 START_TEST(peer_advertise_defaults_to_the_address_in_initial_cluster)
 {
-    ck_assert_int_eq(
-        LOAD_NAMED("--insecure", "--peer-listen=0.0.0.0:8300", "--initial-cluster=n1=db1:8300"),
-        RK_OK);
-
+    ck_assert_int_eq(setenv("RAFTKV_INSECURE", "yes", 1), 0);
+    ck_assert_int_eq(LOAD_NAMED("--peer-listen=0.0.0.0:8300", "--initial-cluster=n1=db1:8300"),
+                     RK_OK);
     ck_assert_str_eq(options.peer_advertise, "db1:8300");
-    ck_assert_int_eq(
-        LOAD_NAMED("--insecure", "--client-listen=[::]:85", "--initial-cluster=n1=db1:83"), RK_OK);
+    ck_assert_int_eq(LOAD_NAMED("--client-listen=[::]:85", "--initial-cluster=n1=db1:83"), RK_OK);
     ck_assert_str_eq(options.client_advertise, "db1:85");
-    ck_assert_int_eq(
-        LOAD_NAMED("--insecure", "--client-listen=[::0]:85", "--initial-cluster=n1=db1:83"), RK_OK);
+    ck_assert_int_eq(LOAD_NAMED("--client-listen=[::0]:85", "--initial-cluster=n1=db1:83"), RK_OK);
     ck_assert_str_eq(options.client_advertise, "db1:85");
 }
 END_TEST
