@@ -340,11 +340,11 @@ static enum rk_status relations_check(const struct options_loading *loading)
                                       "needs acl = on");
     }
     if (options->acl_initial_token_file[0] != '\0' && options->peer_tls != RK_PEER_TLS_REQUIRE &&
-        !options->insecure) {
+        !options->acl_insecure_peers && !options->insecure) {
         return options_loading_refuse(
             loading, "configuration", "acl-initial-token-file", NULL,
             "the peer ports accept writes without an ACL token: set peer-tls = require, or accept "
-            "the risk with insecure = yes");
+            "the risk with acl-insecure-peers = yes");
     }
     return tls_check(loading);
 }

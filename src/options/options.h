@@ -108,6 +108,7 @@ struct options {
     enum rk_peer_tls peer_tls;
     enum options_acl acl;
     bool acl_default_allow;
+    bool acl_insecure_peers;
     char acl_initial_token_file[OPTIONS_PATH_SIZE]; /* "": none */
     char dns_token[OPTIONS_SECRET_SIZE];            /* a secret; "": none */
     char dns_token_file[OPTIONS_PATH_SIZE];         /* "": none */

@@ -515,7 +515,15 @@ static const struct options_row rows[] = {
      .help =
          "File that contains the secret of the first management token. If ACLs have never been "
          "bootstrapped, the leader bootstraps them with this secret. Use the same secret on all "
-         "nodes. Requires `acl = on`, and `peer-tls = require` or `insecure = yes`."},
+         "nodes. Requires `acl = on`, and `peer-tls = require`, `acl-insecure-peers = yes` or "
+         "`insecure = yes`."},
+    {.key = "acl-insecure-peers",
+     .kind = OPTIONS_SWITCH,
+     .value = "no",
+     .words = "no|yes",
+     AT(acl_insecure_peers),
+     .help = "If `yes`, `acl-initial-token-file` is allowed without `peer-tls = require`. Unlike "
+             "`insecure`, it does not allow an unprotected port on a network."},
     {.key = "dns-token",
      .kind = OPTIONS_SECRET,
      .value = "",

@@ -15,9 +15,9 @@ refuses() {
 }
 refuses 'needs acl = on' --acl-initial-token-file "$WORK/initial"
 refuses 'peer-tls = require' --acl on --acl-initial-token-file "$WORK/initial"
-refuses 'acl-initial-token-file: No such file' --acl on --insecure --acl-initial-token-file "$WORK/none"
+refuses 'acl-initial-token-file: No such file' --acl on --acl-insecure-peers yes --acl-initial-token-file "$WORK/none"
 
-cluster_new 1 --acl on --insecure --acl-initial-token-file "$WORK/initial"
+cluster_new 1 --acl on --acl-insecure-peers yes --acl-initial-token-file "$WORK/initial"
 cluster_start
 RAFTKV_ADDR=$(url 1)
 export RAFTKV_ADDR RAFTKV_TOKEN=$SECRET
