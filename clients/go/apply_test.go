@@ -193,7 +193,7 @@ func TestCloseWithAnEndedContextStillReportsTheStop(t *testing.T) {
 
 func TestEmptyAddressIsNotTheDefault(t *testing.T) {
 	t.Setenv("RAFTKV_ADDR", "")
-	_, err := serverURLs(nil, false)
+	_, err := new(Config).serverURLs(nil, false)
 	expectError(t, err, "RAFTKV_ADDR is empty")
 }
 

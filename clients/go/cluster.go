@@ -117,6 +117,10 @@ func (c *cluster) send(ctx context.Context, r request, result any) (_ http.Heade
 		outgoing.Header.Set("X-Consul-Token", r.token)
 	}
 	response, err := c.client.Do(outgoing)
+	if c.config.impliesHTTPS && tlsCause(err) != nil {
+		return nil, fmt.Errorf("%w; with a token, an address without a scheme means HTTPS: set RAFTKV_CA to the "+
+			"cluster's ca.pem, or write http://HOST:8500 to send the token unencrypted", err)
+	}
 	if err != nil {
 		return nil, err
 	}

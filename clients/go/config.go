@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log"
+	"net"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -78,6 +79,7 @@ type Config struct {
 
 	// Servers lists the cluster's nodes as URLs or as host:port, with a path if a proxy needs a prefix.
 	// Each address of a host name counts as a node. The default is RAFTKV_ADDR, or else 127.0.0.1:8500.
+	// With a token or a login, an address without a scheme means https, unless it is on loopback.
 	Servers []string
 	// TLS also makes https the default scheme. The default is built from RAFTKV_CA, RAFTKV_CERT and
 	// RAFTKV_KEY, if any of them is set. Those files are read again for each connection.
@@ -97,6 +99,7 @@ type Config struct {
 
 	applyLimit   time.Duration // ApplyTimeout or its default
 	tlsFiles     tlsFiles
+	impliesHTTPS bool // nothing but the token has selected https for some server
 	hasProcessID bool // the next process will have another ID
 }
 
@@ -165,11 +168,15 @@ func (c *Config) completeCluster() (err error) {
 	if _, err := c.tlsConfig(); err != nil {
 		return err
 	}
-	c.Servers, err = serverURLs(c.Servers, c.TLS != nil || *files != tlsFiles{})
+	c.Servers, err = c.serverURLs(c.Servers, c.TLS != nil || *files != tlsFiles{})
 	return err
 }
 
-func serverURLs(servers []string, usesTLS bool) ([]string, error) {
+func isLoopback(host string) bool {
+	return strings.EqualFold(host, "localhost") || net.ParseIP(host).IsLoopback()
+}
+
+func (c *Config) serverURLs(servers []string, usesTLS bool) ([]string, error) {
 	if len(servers) == 0 {
 		list, isSet := os.LookupEnv("RAFTKV_ADDR")
 		servers = strings.Fields(strings.ReplaceAll(list, ",", " "))
@@ -196,6 +203,9 @@ func serverURLs(servers []string, usesTLS bool) ([]string, error) {
 		}
 		if !isURL && parsed.Port() == "" {
 			parsed.Host += ":8500"
+		}
+		if !isURL && !usesTLS && c.Token+c.TokenFile+c.LoginMethod != "" && !isLoopback(parsed.Hostname()) {
+			parsed.Scheme, c.impliesHTTPS = "https", true
 		}
 		urls = append(urls, strings.TrimRight(parsed.String(), "/"))
 	}

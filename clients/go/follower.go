@@ -181,7 +181,7 @@ func (f *follower) explain(err error, token string) error {
 		return fmt.Errorf("%w (set RAFTKV_CA, and use an address without http://)", err)
 	case refusal.Status == http.StatusForbidden && token == "":
 		return fmt.Errorf("%w (no token was sent: set RAFTKV_TOKEN_FILE or RAFTKV_TOKEN)", err)
-	case errors.As(err, new(x509.UnknownAuthorityError)):
+	case errors.As(err, new(x509.UnknownAuthorityError)) && !f.cluster.config.impliesHTTPS:
 		return fmt.Errorf("%w; check RAFTKV_CA and RAFTKV_ADDR", err)
 	}
 	return err

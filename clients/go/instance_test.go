@@ -172,9 +172,22 @@ func TestBadConfigurationNamesTheCause(t *testing.T) {
 }
 
 func TestOnlyABareHostGetsTheDefaultPort(t *testing.T) {
-	urls, err := serverURLs([]string{"n1", "[::1]", "n2:1", "http://n3/"}, true)
+	urls, err := new(Config).serverURLs([]string{"n1", "[::1]", "n2:1", "http://n3/"}, true)
 	if fmt.Sprint(urls) != "[https://n1:8500 https://[::1]:8500 https://n2:1 http://n3]" {
 		t.Fatal(urls, err)
+	}
+}
+
+func TestTokenSelectsHTTPSExceptOnLoopback(t *testing.T) {
+	servers := []string{"n1", "10.0.0.1:1", "localhost", "127.0.0.2", "[::1]", "http://n3"}
+	const others = " http://localhost:8500 http://127.0.0.2:8500 http://[::1]:8500 http://n3]"
+	for _, config := range []Config{{Token: "t"}, {TokenFile: "f"}, {LoginMethod: "m"}} {
+		if urls, err := config.serverURLs(servers, false); fmt.Sprint(urls) != "[https://n1:8500 https://10.0.0.1:1"+others {
+			t.Error(urls, err)
+		}
+	}
+	if urls, err := new(Config).serverURLs(servers, false); fmt.Sprint(urls) != "[http://n1:8500 http://10.0.0.1:1"+others {
+		t.Error(urls, err)
 	}
 }
 

@@ -13,6 +13,9 @@ enum {
 const char advice_expired[] =
     "the node's certificate has expired: check this host's clock, or renew it with `raftkv tls "
     "renew` and send the node SIGHUP; after cluster init, `raftkv doctor` prints the command";
+const char advice_token_needs_https[] =
+    "with a token, an address without a scheme means HTTPS: pass the cluster's ca.pem "
+    "with --ca or RAFTKV_CA, or write http://HOST:8500 to send the token unencrypted";
 static const char need_certificate[] =
     "the node requires a client certificate signed by its CA: pass --cert and --key; `raftkv tls "
     "cert --client NAME` creates them; check also that this is not the node's peer port";
@@ -51,6 +54,14 @@ static const struct {
     {CURLE_SSL_CONNECT_ERROR, "wrong version number",
      "the node speaks plain HTTP: use http://, or set its client-tls"},
 };
+
+const char *advice_implied_https(const struct nodes *nodes, CURLcode code)
+{
+    return nodes->protects_token &&
+                   (code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CONNECT_ERROR)
+               ? advice_token_needs_https
+               : NULL;
+}
 
 static void failure_advise(struct client_response *response, CURLcode code)
 {
@@ -162,7 +173,10 @@ void advice_give(struct client_response *response, CURLcode code,
         token_hide(response, credentials->token);
         refusal_advise(response, credentials);
     } else if (code != CURLE_OK) {
+        const char *implied = advice_implied_https(transfer_nodes(), code);
         failure_advise(response, code);
+        response->advice =
+            implied != NULL && response->advice != advice_expired ? implied : response->advice;
     }
 }
 

@@ -17,6 +17,10 @@ void advice_missing_right(struct client_response *response, const struct credent
 /* Returns the advice for a watch of keys or of a service that has paused because a different cluster sent `response`. */
 const char *advice_other_cluster(const struct client_response *response, bool is_of_service);
 
+/* Returns advice_token_needs_https if `code` is a failure of TLS that only a token had selected, and otherwise NULL. */
+extern const char advice_token_needs_https[];
+const char *advice_implied_https(const struct nodes *nodes, CURLcode code);
+
 /* The advice for a node whose certificate has expired. */
 extern const char advice_expired[];
 

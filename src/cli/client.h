@@ -96,7 +96,7 @@ struct client_response {
 
 extern const int client_no_interrupts[CLIENT_INTERRUPTS_MAX];
 
-/* Sets the nodes and credentials of later requests. Both are borrowed. */
+/* Sets the nodes and credentials of later requests. Both are borrowed. With a token, applies nodes_protect_token(). */
 void client_choose(struct nodes *chosen, struct credentials *shown);
 
 /* Sends `text` as X-Raftkv-Message with every write from now on. The text is borrowed; NULL sends none. */

@@ -169,6 +169,7 @@ bool credentials_load_source(const struct cli *cli, const struct args *args,
 
 bool credentials_load_token(struct cli *cli, const char *flag, const char *path)
 {
+    nodes_protect_token(&cli->nodes);
     return token_read(cli, (struct setting){.value = path, .source = flag}, &cli->credentials);
 }
 

@@ -34,7 +34,7 @@ bool credentials_load(struct cli *cli, const struct args *args, const struct def
 bool credentials_load_source(const struct cli *cli, const struct args *args,
                              struct credentials *ret);
 
-/* Takes the token of cli->credentials from the file that `flag` names. Fails as credentials_load() does. */
+/* Takes the token of cli->credentials from the file that `flag` names, and protects it in cli->nodes. Fails as credentials_load() does. */
 bool credentials_load_token(struct cli *cli, const char *flag, const char *path);
 
 /* Whether the text is not empty and has only visible ASCII characters. A token must also fit struct credentials. */
@@ -57,7 +57,7 @@ bool credentials_may_be_rotating(const struct credentials *credentials, uint64_t
 /* Whether a file exists whose name is the token. */
 bool credentials_token_names_file(const struct credentials *credentials);
 
-/* Whether an address without a scheme means https. */
+/* Whether every address without a scheme means https, even on loopback or without a token. */
 bool credentials_want_tls(const struct credentials *credentials);
 
 #endif

@@ -7,6 +7,7 @@
 #include "base/equal.h"
 #include "base/net/http_status.h"
 #include "base/text/rfc3339.h"
+#include "cli/advice.h"
 #include "cli/call.h"
 #include "cli/reply.h"
 
@@ -21,16 +22,17 @@ static void listed_encryption_take(struct survey_row *row, const json_t *member)
     }
 }
 
-static void members_take(const json_t *members, const char *scheme, struct survey *survey)
+static void members_take(const json_t *members, const struct nodes *nodes, const char *source,
+                         struct survey *survey)
 {
     for (size_t i = 0; i < json_array_size(members) && survey->rows_count < SURVEY_ROWS_MAX; i++) {
         const json_t *member = json_array_get(members, i);
         struct survey_row *row = &survey->rows[survey->rows_count++];
-        row->scheme = scheme;
         row->id = reply_take_number(member, "id");
         reply_take_text(member, "name", row->name, sizeof(row->name));
         reply_take_text(member, "peer_address", row->peer_address, sizeof(row->peer_address));
         reply_take_text(member, "client_address", row->client_address, sizeof(row->client_address));
+        row->scheme = nodes_member_scheme(nodes, source, row->client_address);
         reply_take_text(member, "role", row->membership, sizeof(row->membership));
         listed_encryption_take(row, member);
     }
@@ -320,7 +322,9 @@ static void report_take(const struct survey *survey, struct survey_row *row, con
     listed_encryption_take(row, member);
     if (is_leader || (json_is_number(age) && json_number_value(age) <= SURVEY_SILENT_MS)) {
         row_fail(row, is_leader ? "leader" : "follower",
-                 "as reported by the leader; not reachable from this host");
+                 strcmp(row->why, advice_token_needs_https) == 0
+                     ? advice_token_needs_https
+                     : "as reported by the leader; not reachable from this host");
     }
 }
 
@@ -372,7 +376,7 @@ static bool rows_take(const struct cli *cli, const struct client_response *respo
         memset(survey, 0, sizeof(*survey));
         survey->timeout_ms = timeout_ms;
         survey->denial = response->advice;
-        members_take(members, nodes_scheme(response->node), survey);
+        members_take(members, &cli->nodes, response->node, survey);
     }
     if (is_taken && survey->rows_count == 0) {
         addresses_take(&cli->nodes, survey);

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/net/origin.h"
 #include "base/text/parse.h"
 
 enum { PORT_MAX = 65535, HTTP_PORT = 80, HTTPS_PORT = 443 };
@@ -79,7 +80,7 @@ static enum rk_status url_make(char *text, bool want_tls, char url[NODES_URL_SIZ
         snprintf(url, NODES_URL_SIZE, "%s://%s%s%s:%llu%s%s",
                  is_https || (want_tls && !is_http) ? "https" : "http", is_bare ? "[" : "", host,
                  is_bare ? "]" : "", (unsigned long long)port, *prefix != '\0' ? "/" : "", prefix);
-    return used < NODES_URL_SIZE ? RK_OK : RK_INVALID;
+    return used < NODES_URL_SIZE - 1 ? RK_OK : RK_INVALID; /* http may become https */
 }
 
 enum rk_status nodes_parse(const char *text, bool want_tls, struct nodes *ret)
@@ -100,12 +101,44 @@ enum rk_status nodes_parse(const char *text, bool want_tls, struct nodes *ret)
         if (used > 0 && ret->count == NODES_MAX) {
             return RK_TOO_LARGE;
         }
-        if (used > 0 && url_make(one, want_tls, ret->urls[ret->count++]) != RK_OK) {
-            return RK_INVALID;
+        if (used > 0) {
+            ret->is_plain_by_default[ret->count] = !want_tls && strstr(one, "://") == NULL;
+            ret->names_http |= strncmp(one, "http://", 7) == 0;
+            if (url_make(one, want_tls, ret->urls[ret->count++]) != RK_OK) {
+                return RK_INVALID;
+            }
         }
         text += size + (text[size] == ',');
     }
     return ret->count > 0 ? RK_OK : RK_INVALID;
+}
+
+bool nodes_is_loopback(const char *url)
+{
+    const char *host = strstr(url, "://") != NULL ? strstr(url, "://") + 3 : url;
+    const struct rk_bytes text = {(const uint8_t *)host, (uint32_t)strcspn(host, "/")};
+    struct rk_authority authority;
+
+    return rk_authority_parse(text, &authority) && rk_host_is_loopback(authority.host);
+}
+
+void nodes_protect_token(struct nodes *nodes)
+{
+    for (uint32_t i = 0; i < nodes->count; i++) {
+        char *colon = nodes->urls[i] + strlen("http");
+        nodes->protects_token |= nodes->is_plain_by_default[i];
+        if (nodes->is_plain_by_default[i] && *colon == ':' && !nodes_is_loopback(nodes->urls[i])) {
+            memmove(colon + 1, colon, strlen(colon) + 1);
+            *colon = 's';
+        }
+    }
+}
+
+const char *nodes_member_scheme(const struct nodes *nodes, const char *source, const char *address)
+{
+    return nodes->protects_token && !nodes->names_http && !nodes_is_loopback(address)
+               ? "https://"
+               : nodes_scheme(source);
 }
 
 const char *nodes_scheme(const char *url)

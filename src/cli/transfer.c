@@ -40,6 +40,9 @@ void client_choose(struct nodes *chosen, struct credentials *shown)
     has_had_response = false;
     nodes = chosen;
     credentials = shown;
+    if (shown->token[0] != '\0' || shown->is_of_login) {
+        nodes_protect_token(chosen);
+    }
 }
 
 struct nodes *transfer_nodes(void)

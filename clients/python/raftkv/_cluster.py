@@ -1,6 +1,7 @@
 """Requests to the cluster: the choice of a node, TLS, tokens and login."""
 import contextlib
 import http.client
+import ipaddress
 import json
 import math
 import os
@@ -25,6 +26,8 @@ STALE_READ_S = 2
 LOGIN_S = 10  # a node may need 5 s to fetch the issuer's keys
 PATHS = ("ca", "cert", "key", "token_file", "login_file")  # fields of Cluster
 FAILURES = (Error, OSError, ValueError, http.client.HTTPException)
+IMPLIED_HTTPS = ("with a token, an address without a scheme means HTTPS: set RAFTKV_CA to the cluster's ca.pem, "
+                 "or write http://HOST:8500 to send the token unencrypted")
 T = TypeVar("T")
 
 
@@ -123,15 +126,24 @@ class Node(NamedTuple):
     host: str
     port: int
     prefix: str
+    protects_token: bool = False  # nothing but the token has selected https
 
 
-def parse_address(address: str, scheme: str) -> Node:
+def is_loopback(host: str) -> bool:
+    with contextlib.suppress(ValueError):
+        return ipaddress.ip_address(host).is_loopback
+    return host == "localhost"
+
+
+def parse_address(address: str, scheme: str, has_token: bool) -> Node:
     with contextlib.suppress(ValueError):
         url = urlsplit(address if "://" in address else f"{scheme}://{address}")
         is_plain = url.path.isascii() and not re.search(r"[\0- @?#]", address)
         if url.scheme in ("http", "https") and url.hostname and is_plain:
             default = {"http": 80, "https": 443}[url.scheme] if "://" in address else 8500
-            return Node(url.scheme, url.hostname, url.port or default, url.path.rstrip("/"))
+            protects = has_token and scheme == "http" and "://" not in address and not is_loopback(url.hostname)
+            return Node("https" if protects else url.scheme, url.hostname, url.port or default,
+                        url.path.rstrip("/"), protects)
     raise Error(f"RAFTKV_ADDR: expected HOST, HOST:PORT or http[s]://HOST:PORT[/PREFIX], not {address!r}")
 
 
@@ -170,7 +182,8 @@ class Connection:
     def __init__(self, cluster: Cluster) -> None:
         self._cluster, self._pid = cluster, os.getpid()
         scheme = "https" if cluster.ca or cluster.cert else "http"
-        self.nodes = [parse_address(it.strip(), scheme) for it in (cluster.addr or "127.0.0.1").split(",")]
+        has_token = bool(cluster.token or cluster.token_file or cluster.login_method)
+        self.nodes = [parse_address(it.strip(), scheme, has_token) for it in (cluster.addr or "127.0.0.1").split(",")]
         random.SystemRandom().shuffle(self.nodes)  # spreads a fleet over the nodes
         self.nodes_tried = 0  # counts a node after its last address
         self._addresses: list[tuple[int, Any]] = []  # those of nodes[0] that have not failed
@@ -305,7 +318,7 @@ class Connection:
 
     def _connect(self, timeout_s: float) -> http.client.HTTPConnection:
         if not self._http or not self._http.sock:
-            scheme, host, port, _ = self.nodes[0]
+            scheme, host, port, _, protects_token = self.nodes[0]
             self._http = http.client.HTTPConnection(host, port)
             self._http.sock = self._open_socket(timeout_s)
             if scheme == "https":  # a new context picks up renewed certificates
@@ -313,8 +326,12 @@ class Connection:
                 context = tls_context(self._cluster.ca, self._cluster.cert, self._cluster.key)
                 try:
                     self._http.sock = context.wrap_socket(self._http.sock, server_hostname=host)
-                except ssl.SSLCertVerificationError as error:
-                    raise Error(f"{error}; check RAFTKV_CA and RAFTKV_ADDR") from None
+                except OSError as error:
+                    if protects_token:
+                        raise Error(f"{error}; {IMPLIED_HTTPS}") from None
+                    if isinstance(error, ssl.SSLCertVerificationError):
+                        raise Error(f"{error}; check RAFTKV_CA and RAFTKV_ADDR") from None
+                    raise
         halt_outside(self._pid)
         private_sockets.add(self._http.sock)
         self._http.sock.settimeout(timeout_s)

@@ -42,6 +42,9 @@ static enum cli_exit source_choose(struct migration *migration, const struct arg
                            "--from: expected http://HOST:PORT, https://HOST:PORT or a file");
         return fail(migration, "", CLI_USAGE);
     }
+    if (source->credentials.token[0] != '\0') { /* the first requests go without it */
+        nodes_protect_token(&source->nodes);
+    }
     return CLI_DONE;
 }
 

@@ -106,7 +106,7 @@ json_t *endpoint_get_status(struct endpoint *endpoint, const char *url)
 {
     static const char path[] = "/v1/status/node";
     const struct nodes all = endpoint->nodes;
-    struct nodes one = {.count = 1};
+    struct nodes one = {.count = 1, .protects_token = all.protects_token};
 
     (void)snprintf(one.urls[0], NODES_URL_SIZE, "%s", url);
     endpoint->nodes = one;
@@ -177,6 +177,9 @@ bool endpoint_fail(struct endpoint *endpoint, const char *path)
     if (endpoint->is_source && advice != NULL) { /* the default advice names the target's flags */
         advice = response->status == HTTP_STATUS_FORBIDDEN
                      ? "give a management token with --from-token-file or CONSUL_HTTP_TOKEN"
+                 : endpoint->nodes.protects_token && response->status == 0
+                     ? "with a token, an address without a scheme means HTTPS: pass Consul's CA "
+                       "with --from-ca, or write http:// in --from to send the token unencrypted"
                      : "check the scheme of --from, and --from-ca, --from-cert and --from-key";
     }
     if (response->error[0] != '\0') {

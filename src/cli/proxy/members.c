@@ -7,7 +7,7 @@
 #include "base/clock.h"
 #include "base/min.h"
 #include "base/net/http_status.h"
-#include "base/net/origin.h"
+#include "cli/advice.h"
 #include "cli/lookup.h"
 
 enum {
@@ -51,28 +51,23 @@ static const char *text_of(const json_t *value)
     return json_is_string(value) ? json_string_value(value) : "";
 }
 
-static bool is_loopback(const char *url)
-{
-    struct rk_origin origin;
-
-    return rk_origin_parse(rk_bytes_of(url), &origin) && rk_host_is_loopback(origin.authority.host);
-}
-
 /* Takes the cluster's ID and members from a node's status or from the file. Returns whether either has changed. */
 static bool list_take(struct proxy_members *members, const json_t *status)
 {
     const json_t *addresses = json_object_get(status, "client_addresses");
     const char *cluster = text_of(json_object_get(status, "cluster_id"));
-    const bool wants_tls = strcmp(nodes_scheme(members->current->url), "https://") == 0;
+    const char *source = members->current->url;
     bool has_changed = strcmp(members->cluster, cluster) != 0;
     uint64_t listed = 0;
 
     (void)snprintf(members->cluster, sizeof(members->cluster), "%s", cluster);
     for (size_t i = 0; i < json_array_size(addresses); i++) {
+        const char *address = text_of(json_array_get(addresses, i));
+        const char *scheme = nodes_member_scheme(&members->cli->nodes, source, address);
         struct nodes parsed;
         /* The loopback address of another machine means something else here. */
-        if (nodes_parse(text_of(json_array_get(addresses, i)), wants_tls, &parsed) == RK_OK &&
-            (!is_loopback(parsed.urls[0]) || is_loopback(members->current->url))) {
+        if (nodes_parse(address, strcmp(scheme, "https://") == 0, &parsed) == RK_OK &&
+            (!nodes_is_loopback(parsed.urls[0]) || nodes_is_loopback(source))) {
             const struct proxy_member *member = find_or_add(members, parsed.urls[0]);
             listed |= member != NULL ? member->bit : 0;
         }
@@ -285,7 +280,11 @@ static void on_probe_done(void *context, CURLcode code)
 
     if (code != CURLE_OK) {
         member->probe.uses_ca_directory ^= code == CURLE_PEER_FAILED_VERIFICATION;
-        probe_fail(member, member->probe.error);
+        const char *advice = advice_implied_https(&member->members->cli->nodes, code);
+        char error[2 * CURL_ERROR_SIZE];
+        (void)snprintf(error, sizeof(error), "%s%s%s", member->probe.error,
+                       advice != NULL ? "; " : "", advice != NULL ? advice : "");
+        probe_fail(member, error);
     } else if (answer->status == HTTP_STATUS_TOO_MANY_REQUESTS) {
         member->heard_ms = rk_monotonic_ms(); /* this machine is over its rate limit */
     } else if (json_is_boolean(json_object_get(status, "ready"))) {

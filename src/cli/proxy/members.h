@@ -50,7 +50,7 @@ struct proxy_members {
     struct proxy_member at[PROXY_MEMBERS_MAX];
     struct proxy_member *current;         /* no other is in better health */
     const struct proxy_member *announced; /* the ready member that the log names, or NULL */
-    char failure[NODES_URL_SIZE + CURL_ERROR_SIZE + 2]; /* the latest, for error messages */
+    char failure[NODES_URL_SIZE + (2 * CURL_ERROR_SIZE) + 2]; /* the latest, for error messages */
 };
 
 /* Starts from cli->nodes and from `file`, in which the members are kept for the next start. */

@@ -90,6 +90,7 @@ enum cli_exit cmd_login(struct cli *cli, const struct args *args)
     if (path != NULL && args_has(args, ARGS_PORT, ARGS_TIMEOUT)) {
         return cli_usage(cli, args);
     }
+    nodes_protect_token(&cli->nodes);
     json_t *request = request_make(cli, args);
     if (request != NULL && path == NULL) {
         result = acl_print(cli, login_browser(cli, args, request), secret_print);
