@@ -149,11 +149,16 @@ static bool is_admitted(struct api_call *call, const struct node_view *node,
 /* Runs after is_admitted(), which has verified the token. Without ACLs a token proves nothing. */
 static bool browser_check(const struct api_call *call, struct http_response *response)
 {
-    if (call->route->method == HTTP_GET) {
+    const struct api_route *route = call->route;
+
+    /* The UI's files have no data. With ACLs, the UI also needs the public routes, which ignore its token. */
+    if (route->method == HTTP_GET && route->needs.scope == API_SCOPE_OPEN &&
+        (call->access != NULL || strncmp(route->path, "/v1/", strlen("/v1/")) != 0)) {
         return true;
     }
     const bool is_authenticated = call->access != NULL && call->access->secret != NULL;
-    const char *refusal = browser_write_refusal(call->options, call->request, is_authenticated);
+    const char *refusal =
+        browser_refusal(call->options, call->request, route->method != HTTP_GET, is_authenticated);
     if (refusal != NULL) {
         answer_text(response, 403, refusal);
     }

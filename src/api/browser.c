@@ -87,10 +87,17 @@ static bool is_own_host(const struct api_options *options, struct rk_bytes host)
     const char *list = options->allowed_hosts != NULL ? options->allowed_hosts : "";
     uint8_t address[RK_IP_SIZE];
     struct rk_authority advertised;
+    struct rk_origin allowed;
     struct rk_bytes item;
 
     while (rk_setting_list_next(&list, &item)) {
         if (rk_host_equal(item, host)) {
+            return true;
+        }
+    }
+    /* A page's reads from its own origin have no Origin header. */
+    for (list = options->allowed_origins; list != NULL && rk_setting_list_next(&list, &item);) {
+        if (rk_origin_parse(item, &allowed) && rk_host_equal(allowed.authority.host, host)) {
             return true;
         }
     }
@@ -131,17 +138,17 @@ static bool has_foreign_host(const struct api_options *options, const struct htt
     return !is_proxied && !is_own_host(options, host.host);
 }
 
-const char *browser_write_refusal(const struct api_options *options,
-                                  const struct http_request *request, bool is_authenticated)
+const char *browser_refusal(const struct api_options *options, const struct http_request *request,
+                            bool is_write, bool is_authenticated)
 {
-    if (!http_request_is_from_browser(request) || is_allowed_origin(options, request)) {
+    if (!http_request_may_be_from_page(request) || is_allowed_origin(options, request)) {
         return NULL;
     }
-    if (!is_same_origin(request)) {
+    if (is_write && http_request_is_from_browser(request) && !is_same_origin(request)) {
         return "Cross-origin write rejected: the page's origin is not in allowed-origins";
     }
     if (!is_authenticated && has_foreign_host(options, request)) {
-        return "Browser write rejected: the Host is not local and not in allowed-hosts";
+        return "Browser request rejected: the Host is not local and not in allowed-hosts";
     }
     return NULL;
 }

@@ -38,10 +38,40 @@ const savesThroughProxy = (headersFor) => ({ page, node }) => withProxy(node, he
 exports['the page writes through a proxy that replaces Host'] = savesThroughProxy((node) => ({ host: node.client }));
 exports['the page writes through a proxy that keeps Host'] = savesThroughProxy(() => ({ 'x-forwarded-for': '::1' }));
 
-exports['a page under a rebound name cannot write'] = async ({ page, node }) => {
-  await save(page, node, node.url.replace('127.0.0.1', 'kv.test'));
-  await page.sees('#toast', 'allowed-hosts');
+// Runs in the page. Returns the status of each request, some of which try to look like a program's.
+const USE_OWN_ORIGIN = `Promise.all([
+  {}, { method: 'PUT', body: 'new' }, { referrerPolicy: 'no-referrer' },
+  ...['', '*'].map((language) => ({
+    referrerPolicy: 'no-referrer',
+    headers: { 'Accept-Language': language, 'User-Agent': 'node', 'Sec-Fetch-Mode': 'cors', 'X-Forwarded-For': '::1' },
+  })),
+].map(async (options) => (await fetch('/v1/kv/origin', { cache: 'no-store', ...options })).status))`;
+
+exports['a page under a rebound name can neither read nor write'] = async ({ browser, node }) => {
+  const page = await browser.newPage();
+  await node.put('kv/origin', 'old');
+  await page.send('Page.navigate', { url: `${node.url.replace('127.0.0.1', 'kv.test')}/healthz` });
+  await page.sees('body', 'ok');
+  assert.deepStrictEqual(await page.evaluate(USE_OWN_ORIGIN), [403, 403, 403, 403, 403]);
+  await page.close();
   assert.strictEqual(await node.value('origin'), 'old');
+};
+
+exports['the UI under a foreign name says which setting it needs'] = async ({ page, node }) => {
+  await page.open({ url: node.url.replace('127.0.0.1', 'kv.test') }, 'keys');
+  await page.sees('body', 'allowed-hosts');
+};
+
+exports['the UI works with a token under a foreign name'] = async ({ page }) => {
+  const [node] = await startCluster(1, ['--acl', 'on']);
+  const { SecretID } = await node.put('acl/bootstrap?insecure-peers');
+  Object.assign(node.headers, { 'X-Consul-Token': SecretID });
+  await node.put('kv/origin', 'old');
+  await page.open({ url: node.url.replace('127.0.0.1', 'kv.test') }, 'keys');
+  await page.type('dialog input', SecretID);
+  await page.press('Enter');
+  await page.sees('main', 'origin');
+  await node.kill();
 };
 
 exports['a page of another origin cannot write'] = async ({ browser, members: [node, other] }) => {

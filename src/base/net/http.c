@@ -36,6 +36,16 @@ bool http_request_is_from_browser(const struct http_request *request)
     return false;
 }
 
+/* A page can suppress Referer, and change User-Agent and Accept-Language, but it cannot remove the last. Node's fetch sends
+ * Accept-Language too, but with Sec-Fetch-Mode, which a page cannot set and a browser sends only with Sec-Fetch-Site. */
+bool http_request_may_be_from_page(const struct http_request *request)
+{
+    return http_request_is_from_browser(request) ||
+           ((http_request_header(request, "Accept-Language") != NULL ||
+             http_request_header(request, "Referer") != NULL) &&
+            http_request_header(request, "Sec-Fetch-Mode") == NULL);
+}
+
 void http_response_init(struct http_response *response, size_t body_size_max)
 {
     response->status = 200;

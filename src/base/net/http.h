@@ -61,6 +61,8 @@ const char *http_request_header(const struct http_request *request, const char *
 /* Whether the request has Origin or Sec-Fetch-Site. Browsers send at least one of them with every POST, PUT and
  * DELETE. */
 bool http_request_is_from_browser(const struct http_request *request);
+/* The same, but also for a GET over plain HTTP to a name other than localhost, which has neither header. */
+bool http_request_may_be_from_page(const struct http_request *request);
 
 /* A response body that is generated while it is sent. */
 struct http_stream {

@@ -302,8 +302,8 @@ bool proxy_request_has_path(const struct proxy_request *request, const char *pat
     return strcspn(request->target, "?") == strlen(path) && starts_with(request->target, path);
 }
 
-/* The node judges a page's origin, but only the proxy can see that the page's name was rebound to 127.0.0.1. The reads of
- * such a page look like those of any program, so a foreign Host never gets the proxy's own credentials. */
+/* The node judges a page's origin, but only the proxy can see that the page's name was rebound to 127.0.0.1. Only its
+ * headers tell such a page from a program, so a foreign Host never gets the proxy's own credentials. */
 const char *proxy_request_refusal(const struct proxy_request *request,
                                   const struct credentials *credentials)
 {
@@ -317,7 +317,7 @@ const char *proxy_request_refusal(const struct proxy_request *request,
     const bool is_local = name == NULL || (rk_authority_parse(rk_bytes_of(name), &host) &&
                                            rk_host_is_loopback(host.host));
     if (!is_local && (request->has_default_token || credentials->cert != NULL ||
-                      http_request_is_from_browser(http))) {
+                      http_request_may_be_from_page(http))) {
         return "The Host is not local: address the proxy as localhost or 127.0.0.1";
     }
     return NULL;

@@ -25,6 +25,12 @@ from_page kv.test kv.test 200 'acl/bootstrap?insecure-peers' -d "{\"BootstrapSec
 from_page other.test other.test 200 kv/a -H "X-Consul-Token: $ROOT"
 from_page other.test "${CLIENT[1]}" 403 kv/a -H "X-Consul-Token: $ROOT"
 
+# A token also admits a read under a foreign name.
+http GET "$(url 1)/v1/kv/a" -H 'Host: other.test' -H 'Accept-Language: en'
+expect_status 403
+http GET "$(url 1)/v1/kv/a" -H 'Host: other.test' -H 'Accept-Language: en' -H "X-Consul-Token: $ROOT"
+expect_status 200
+
 for header in "Origin: http://${PEER[1]}" 'Sec-Fetch-Site: cross-site'; do
     http POST "http://${PEER[1]}/raft/identity" -H "$header" -d '{}'
     expect_status 403

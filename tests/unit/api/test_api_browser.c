@@ -1,4 +1,4 @@
-/* Writes from web pages: cross-origin requests and DNS rebinding. */
+/* Requests from web pages: cross-origin requests and DNS rebinding. */
 #include <stdio.h>
 #include <string.h>
 
@@ -91,6 +91,57 @@ START_TEST(write_is_validated_by_origin_and_host)
 }
 END_TEST
 
+static const struct {
+    bool is_refused;
+    const char *host;
+    struct http_field more[2];
+} reads[] = {
+    /* A page can suppress Referer and empty Accept-Language. */
+    {true, "a.test:8500", {{"Referer", "http://a.test:8500/"}}},
+    {true, "a.test:8500", {{"Accept-Language", ""}}},
+    {true, "a.test:8500", {{"Accept-Language", "*"}, {"X-Forwarded-For", "10.0.0.9"}}},
+    {true, "a.test:8500", {{"Accept-Language", "en"}, {"X-Consul-Token", "made-up"}}},
+    {true, "a.test:9500", {{SITE, "same-origin"}, {"Sec-Fetch-Mode", "cors"}}},
+    /* curl, PowerShell and Node's fetch. */
+    {false, "a.test:8500", {{0}}},
+    {false, "a.test:8500", {{"User-Agent", "Mozilla/5.0 WindowsPowerShell/5.1"}}},
+    {false, "a.test:8500", {{"Accept-Language", "*"}, {"Sec-Fetch-Mode", "cors"}}},
+    /* An SSH tunnel, a reverse proxy, configured names, and a link on another site. */
+    {false, "localhost:9500", {{"Accept-Language", "en"}}},
+    {false, "kv.test", {{"Accept-Language", "en"}, {"X-Forwarded-For", "10.0.0.9"}}},
+    {false, "mine.test:8500", {{"Accept-Language", "en"}}},
+    {false, "b.test:81", {{"Accept-Language", "en"}}},
+    {false, "localhost:8500", {{SITE, "cross-site"}}},
+};
+
+START_TEST(read_of_a_page_is_validated_by_host)
+{
+    put("/v1/kv/a", "1");
+    add_header("Host", reads[_i].host);
+    add_header(reads[_i].more[0].name, reads[_i].more[0].value);
+    add_header(reads[_i].more[1].name, reads[_i].more[1].value);
+    ck_assert_uint_eq(get("/v1/kv/a")->status, reads[_i].is_refused ? 403 : 200);
+    ck_assert_uint_eq(get("/healthz")->status, 200);
+}
+END_TEST
+
+START_TEST(every_route_with_data_rejects_a_rebound_page)
+{
+    const struct api_route *route = NULL;
+    char target[128];
+
+    add_header("Host", "a.test:8500");
+    add_header("Accept-Language", "en");
+    for (uint32_t i = 0; (route = route_at(i)) != NULL; i++) {
+        (void)snprintf(target, sizeof(target), "%s%s", route->path, route->rest != NULL ? "x" : "");
+        if ((route->method == HTTP_GET || route->takes_get) && !route->is_of_acl &&
+            strstr(" / /ui /ui/x /healthz /readyz /openapi.yaml /favicon.ico", target) == NULL) {
+            ck_assert_msg(get(target)->status == 403, "%s", target);
+        }
+    }
+}
+END_TEST
+
 START_TEST(host_is_validated_only_on_a_loopback_listener)
 {
     add_header("Host", "a.test:8500");
@@ -138,6 +189,9 @@ TEST_SUITE(api_browser)
     tcase_add_checked_fixture(tcase, setup, harness_close);
     tcase_add_loop_test(tcase, write_is_validated_by_origin_and_host, 0,
                         sizeof(cases) / sizeof(cases[0]));
+    tcase_add_loop_test(tcase, read_of_a_page_is_validated_by_host, 0,
+                        sizeof(reads) / sizeof(reads[0]));
+    tcase_add_test(tcase, every_route_with_data_rejects_a_rebound_page);
     tcase_add_test(tcase, host_is_validated_only_on_a_loopback_listener);
     tcase_add_test(tcase, host_without_a_port_names_a_listener_on_port_80);
     tcase_add_test(tcase, every_writing_route_rejects_a_cross_origin_request);
