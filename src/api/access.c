@@ -328,6 +328,21 @@ bool access_shows_check(const struct api_access *access, const struct sm_root *r
     return access_shows(access, ACL_NODE, check->node);
 }
 
+bool access_masks_check(const struct api_access *access, const struct registry_root *root,
+                        const struct registry_item *check)
+{
+    const struct rk_bytes id = registry_text(&check->record, REGISTRY_CHECK_SERVICE_ID);
+    struct registry_item instance;
+
+    if (access == NULL || registry_number(&check->record, REGISTRY_CHECK_SHOWS_DEFINITION) == 0) {
+        return false;
+    }
+    return registry_get(root, REGISTRY_SERVICE, check->node, id, &instance)
+               ? !acl_allows(&access->token.rights, ACL_SERVICE,
+                             registry_text(&instance.record, REGISTRY_SERVICE_NAME), ACL_WRITE)
+               : !acl_allows(&access->token.rights, ACL_NODE, check->node, ACL_WRITE);
+}
+
 bool access_shows_below(const struct api_access *access, struct rk_bytes prefix)
 {
     return access == NULL || acl_allows_some(&access->token.rights, ACL_KEY, prefix, ACL_READ);

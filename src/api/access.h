@@ -70,6 +70,9 @@ bool access_shows_service(const struct api_access *access, const struct registry
 /* A check is visible if its service is, or, for a node check, if its node is. */
 bool access_shows_check(const struct api_access *access, const struct sm_root *root,
                         const struct registry_item *check);
+/* Whether the parts of a check's definition that can hold a password are masked, because the caller may not write the check. */
+bool access_masks_check(const struct api_access *access, const struct registry_root *root,
+                        const struct registry_item *check);
 /* Returns true if some key with the prefix could be visible to the caller. */
 bool access_shows_below(const struct api_access *access, struct rk_bytes prefix);
 /* Like sm_kv_cursor_next(), but skips keys that the caller may not read. */

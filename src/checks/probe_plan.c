@@ -6,6 +6,7 @@
 #include "checks/probe.h"
 #include "checks/probe_grpc.h"
 #include "checks/probe_headers.h"
+#include "registry/probed.h"
 
 enum { REDIRECTS_MAX = 10, BODY_SIZE_MAX = 2 * REGISTRY_TEXT_SIZE_MAX };
 
@@ -22,7 +23,10 @@ bool probe_text_copy(struct rk_bytes text, char *ret, size_t size)
 static void title_set(struct probe_plan *plan, const char *kind, const char *verb,
                       const char *target)
 {
-    (void)snprintf(plan->title, sizeof plan->title, "%.8s %.32s %.980s", kind, verb, target);
+    char masked[PROBE_TARGET_SIZE];
+
+    (void)snprintf(plan->title, sizeof plan->title, "%.8s %.32s %.980s", kind, verb,
+                   registry_target_mask(rk_bytes_of(target), masked, sizeof masked));
 }
 
 static const char *http_read(struct probe_plan *plan, const struct registry_record *check,

@@ -10,6 +10,7 @@
 #include "checks/connector.h"
 #include "checks/probe_internal.h"
 #include "registry/check.h"
+#include "registry/probed.h"
 
 static const char not_followed[] = "redirect not followed: ";
 
@@ -297,6 +298,7 @@ void probe_resolved(struct probe *probe, const struct resolver_answer *answer)
 static void redirect(struct probe *probe, const char *location)
 {
     char address[RK_IP_TEXT_SIZE];
+    char masked[PROBE_TARGET_SIZE];
 
     rk_ip_write(probe->transfer->address.bytes, address);
     const char *fault =
@@ -305,7 +307,8 @@ static void redirect(struct probe *probe, const char *location)
         report(probe, PROBE_ANSWERED, not_followed);
         probe_output_append(&probe->output, fault);
         probe_output_append(&probe->output, ": ");
-        probe_output_append(&probe->output, location);
+        probe_output_append(&probe->output,
+                            registry_target_mask(rk_bytes_of(location), masked, sizeof masked));
     }
     probe->addresses = (struct target_addresses){.count = 1, .at = {probe->transfer->address}};
     probe->tried_count = 0;

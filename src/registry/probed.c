@@ -1,7 +1,9 @@
 #include "registry/probed.h"
 
 #include "base/array.h"
+#include "base/min.h"
 #include "base/net/origin.h"
+#include "base/text/slice.h"
 
 /* Removes everything up to the first `mark` from `text`, and returns what preceded the mark. Takes all if there is none. */
 static struct rk_bytes take_until(struct rk_bytes *text, struct rk_bytes mark)
@@ -76,6 +78,31 @@ bool registry_target_read(const struct registry_record *check,
     }
     ret->path = rest;
     return registry_text(check, tag).size > 0;
+}
+
+/* The last `@` counts, even after a slash, because a password may not have been escaped. */
+const char *registry_target_mask(struct rk_bytes target, char *ret, size_t size)
+{
+    struct rk_bytes rest = take_until(&target, REGISTRY_BYTES("?"));
+    const bool has_user = text_has_byte(rest, '@') && rest.data[0] != '/';
+    struct rk_bytes scheme = {rest.data, 0};
+
+    if (has_user && text_contains(rest, "://")) {
+        scheme.size = take_until(&rest, REGISTRY_BYTES("://")).size + (uint32_t)strlen("://");
+    }
+    while (has_user && text_has_byte(rest, '@')) {
+        (void)take_until(&rest, REGISTRY_BYTES("@"));
+    }
+    const struct rk_bytes parts[] = {scheme, rk_bytes_of(has_user ? REGISTRY_HIDDEN "@" : ""), rest,
+                                     rk_bytes_of(target.size > 0 ? "?" REGISTRY_HIDDEN : "")};
+    size_t used = 0;
+    for (size_t i = 0; i < RK_COUNT_OF(parts); i++) {
+        const uint32_t taken = (uint32_t)rk_min_u64(parts[i].size, size - 1 - used);
+        rk_bytes_copy(ret + used, (struct rk_bytes){parts[i].data, taken});
+        used += taken;
+    }
+    ret[used] = '\0';
+    return ret;
 }
 
 enum registry_cause registry_check_cause(const struct registry_item *check)

@@ -8,6 +8,8 @@
 
 #include "registry/check.h"
 
+#define REGISTRY_HIDDEN "<hidden>"
+
 /* The texts point into the record. */
 struct registry_target {
     uint8_t tag;          /* REGISTRY_CHECK_HTTP, REGISTRY_CHECK_TCP or REGISTRY_CHECK_GRPC */
@@ -20,6 +22,9 @@ struct registry_target {
  * a node's check. The target is not validated. */
 bool registry_target_read(const struct registry_record *check,
                           const struct registry_record *service, struct registry_target *ret);
+/* Writes a target with REGISTRY_HIDDEN in place of its user information and its query, which can hold a password. Truncates
+ * it to `size`, which includes the NUL. Returns `ret`. */
+const char *registry_target_mask(struct rk_bytes target, char *ret, size_t size);
 /* Whether a target with this host stands for the instance's own machine, as `localhost` does. */
 bool registry_host_is_local(struct rk_bytes host);
 

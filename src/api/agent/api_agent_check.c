@@ -277,7 +277,8 @@ static void check_render(const struct catalog_list *list, struct rk_json *json,
     }
     const bool has_service =
         registry_get(&list->root.registry, REGISTRY_SERVICE, check->node, id, &service);
-    catalog_check_render(json, check, has_service ? &service : NULL);
+    catalog_check_render(json, check, has_service ? &service : NULL,
+                         access_masks_check(list->wants.access, &list->root.registry, check));
 }
 
 static bool checks_step(struct answer_list *base)

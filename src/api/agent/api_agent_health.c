@@ -25,7 +25,7 @@ static uint32_t http_status_of(uint64_t state)
 }
 
 static void check_aggregate(struct registry_item *check, const struct registry_item *service,
-                            struct rk_json *json, uint64_t *worst)
+                            bool is_masked, struct rk_json *json, uint64_t *worst)
 {
     const uint64_t state =
         registry_check_is_maintenance(check) ? IN_MAINTENANCE : catalog_check_status(check);
@@ -34,7 +34,7 @@ static void check_aggregate(struct registry_item *check, const struct registry_i
     if (json != NULL) {
         check->create_index = 0;
         check->modify_index = 0;
-        catalog_check_render(json, check, service);
+        catalog_check_render(json, check, service, is_masked);
     }
 }
 
@@ -53,14 +53,14 @@ static uint64_t checks_aggregate(const struct registry_root *root,
         registry_walk_checks(&walk, root, service->node, of[i]);
         while (registry_walk_next(&walk, &check)) {
             if (!registry_check_is_of_host(&check)) {
-                check_aggregate(&check, i == 0 ? NULL : service,
-                                i > 0 || access_shows(access, ACL_NODE, check.node) ? json : NULL,
-                                &worst);
+                check_aggregate(
+                    &check, i == 0 ? NULL : service, access_masks_check(access, root, &check),
+                    i > 0 || access_shows(access, ACL_NODE, check.node) ? json : NULL, &worst);
             }
         }
     }
     if (registry_maintenance_of(root, service, &check)) {
-        check_aggregate(&check, service, json, &worst);
+        check_aggregate(&check, service, false, json, &worst);
     }
     return worst;
 }

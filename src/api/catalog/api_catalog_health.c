@@ -21,7 +21,8 @@ static void health_render(struct catalog_list *list, const struct catalog_instan
 
     catalog_item_begin(list);
     rk_json_object_begin(json);
-    const uint64_t status = catalog_health_render(json, list->datacenter, &list->root, instance);
+    const uint64_t status =
+        catalog_health_render(json, list->wants.access, list->datacenter, &list->root, instance);
     if (list->wants.is_expanded && status == REGISTRY_CRITICAL) {
         catalog_failure_render(json, &list->root, instance);
     }
@@ -67,7 +68,9 @@ static bool service_checks_step(struct answer_list *base)
            catalog_checks_next(&checks, &check, &service)) {
         if (service != NULL) {
             catalog_item_begin(list);
-            catalog_check_render(&base->json, &check, service);
+            catalog_check_render(
+                &base->json, &check, service,
+                access_masks_check(list->wants.access, &list->root.registry, &check));
             catalog_item_end(list);
         }
     }
@@ -112,7 +115,8 @@ static void check_render(struct catalog_list *list, const struct registry_item *
         const bool has_service =
             registry_get(&list->root.registry, REGISTRY_SERVICE, check->node, id, &service);
         catalog_item_begin(list);
-        catalog_check_render(&list->list.json, check, has_service ? &service : NULL);
+        catalog_check_render(&list->list.json, check, has_service ? &service : NULL,
+                             access_masks_check(list->wants.access, &list->root.registry, check));
         catalog_item_end(list);
     }
 }

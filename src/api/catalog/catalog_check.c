@@ -4,7 +4,7 @@
 #include "api/catalog/catalog_render.h"
 #include "base/array.h"
 #include "base/text/parse.h"
-#include "registry/check.h"
+#include "registry/probed.h"
 
 enum { DURATION_SIZE = 32 };
 
@@ -50,7 +50,7 @@ static void duration_render(struct rk_json *json, const char *name, uint64_t dur
 }
 
 /* In `list`, a header with several values has one consecutive name-value pair per value. */
-static void header_render(struct rk_json *json, struct rk_bytes list)
+static void header_render(struct rk_json *json, struct rk_bytes list, bool is_masked)
 {
     struct rk_bytes before = {.data = NULL, .size = 0};
     struct rk_bytes name;
@@ -67,7 +67,7 @@ static void header_render(struct rk_json *json, struct rk_bytes list)
             rk_json_name_bytes(json, name);
             rk_json_array_begin(json);
         }
-        (void)rk_json_bytes(json, value);
+        (void)rk_json_bytes(json, is_masked ? REGISTRY_BYTES(REGISTRY_HIDDEN) : value);
         before = name;
     }
     if (before.data != NULL) {
@@ -92,9 +92,17 @@ static const uint8_t shown[] = {
 /* clang-format on */
 
 static void shown_render(struct rk_json *json, const struct registry_record *record,
-                         const struct registry_field *field)
+                         const struct registry_field *field, bool is_masked)
 {
-    if (field->type == REGISTRY_TEXT) {
+    char masked[REGISTRY_TEXT_SIZE_MAX];
+
+    if (is_masked && field->tag == REGISTRY_CHECK_HTTP) {
+        rk_json_member_text(
+            json, field->name,
+            registry_target_mask(registry_text(record, field->tag), masked, sizeof(masked)));
+    } else if (is_masked && field->tag == REGISTRY_CHECK_BODY) {
+        rk_json_member_text(json, field->name, REGISTRY_HIDDEN);
+    } else if (field->type == REGISTRY_TEXT) {
         catalog_member_bytes(json, field->name, registry_text(record, field->tag));
     } else if (field->type == REGISTRY_LIST) {
         rk_json_name(json, field->name);
@@ -111,14 +119,15 @@ static void shown_render(struct rk_json *json, const struct registry_record *rec
 
 /* The definition is empty unless it was registered as visible, because an agent check may contain a
  * password. */
-static void definition_render(struct rk_json *json, const struct registry_record *record)
+static void definition_render(struct rk_json *json, const struct registry_record *record,
+                              bool is_masked)
 {
     const bool is_shown = registry_number(record, REGISTRY_CHECK_SHOWS_DEFINITION) != 0;
 
     rk_json_member_object_begin(json, "Definition");
     for (size_t i = 0; is_shown && i < RK_COUNT_OF(shown); i++) {
         if (registry_text(record, shown[i]).data != NULL) {
-            shown_render(json, record, &registry_fields[REGISTRY_CHECK][shown[i]]);
+            shown_render(json, record, &registry_fields[REGISTRY_CHECK][shown[i]], is_masked);
         }
     }
     if (is_shown && registry_text(record, REGISTRY_CHECK_H2PING).size > 0 &&
@@ -126,13 +135,13 @@ static void definition_render(struct rk_json *json, const struct registry_record
         rk_json_member_bool(json, "H2PingUseTLS", true);
     }
     if (is_shown && registry_text(record, REGISTRY_CHECK_HEADER).size > 0) {
-        header_render(json, registry_text(record, REGISTRY_CHECK_HEADER));
+        header_render(json, registry_text(record, REGISTRY_CHECK_HEADER), is_masked);
     }
     rk_json_object_end(json);
 }
 
 void catalog_check_render(struct rk_json *json, const struct registry_item *check,
-                          const struct registry_item *service)
+                          const struct registry_item *service, bool is_masked)
 {
     static const struct rk_bytes none = {.data = NULL, .size = 0};
     const struct registry_record *record = &check->record;
@@ -155,7 +164,7 @@ void catalog_check_render(struct rk_json *json, const struct registry_item *chec
     duration_render(json, "Interval", registry_number(record, REGISTRY_CHECK_INTERVAL));
     duration_render(json, "Timeout", registry_number(record, REGISTRY_CHECK_TIMEOUT));
     rk_json_member_u64(json, "ExposedPort", 0);
-    definition_render(json, record);
+    definition_render(json, record, is_masked);
     rk_json_member_u64(json, "CreateIndex", check->create_index);
     rk_json_member_u64(json, "ModifyIndex", check->modify_index);
     rk_json_object_end(json);

@@ -1,5 +1,6 @@
 #include "api/catalog/catalog_render.h"
 
+#include "api/access.h"
 #include "api/catalog/catalog_checks.h"
 #include "api/timestamp.h"
 #include "base/le.h"
@@ -248,8 +249,9 @@ void catalog_instance_render(struct rk_json *json, const char *datacenter,
     rk_json_object_end(json);
 }
 
-uint64_t catalog_health_render(struct rk_json *json, const char *datacenter,
-                               const struct sm_root *root, const struct catalog_instance *instance)
+uint64_t catalog_health_render(struct rk_json *json, const struct api_access *access,
+                               const char *datacenter, const struct sm_root *root,
+                               const struct catalog_instance *instance)
 {
     const struct registry_item *service = NULL;
     struct registry_item check;
@@ -266,7 +268,8 @@ uint64_t catalog_health_render(struct rk_json *json, const char *datacenter,
     while (catalog_checks_next(&checks, &check, &service)) {
         const uint64_t status = catalog_check_status(&check);
         worst = status > worst ? status : worst;
-        catalog_check_render(json, &check, service);
+        catalog_check_render(json, &check, service,
+                             access_masks_check(access, &root->registry, &check));
     }
     rk_json_array_end(json);
     return worst;

@@ -7,6 +7,8 @@
 #include "api/catalog/catalog_view.h"
 #include "base/text/json_write.h"
 
+struct api_access; /* api/access.h */
+
 /* "passing", "warning", "critical" */
 const char *catalog_status_text(uint64_t status);
 /* Returns an enum registry_status. Higher is worse, up to REGISTRY_CRITICAL. */
@@ -21,14 +23,15 @@ void catalog_service_render(struct rk_json *json, const struct registry_item *se
 void catalog_instance_render(struct rk_json *json, const char *datacenter,
                              const struct catalog_instance *instance);
 /* The members of an element of health/service, without the braces. Returns the worst status of its checks. */
-uint64_t catalog_health_render(struct rk_json *json, const char *datacenter,
-                               const struct sm_root *root, const struct catalog_instance *instance);
+uint64_t catalog_health_render(struct rk_json *json, const struct api_access *access,
+                               const char *datacenter, const struct sm_root *root,
+                               const struct catalog_instance *instance);
 /* Adds FailingSince to such an element if a check other than maintenance is critical, and the time is known. */
 void catalog_failure_render(struct rk_json *json, const struct sm_root *root,
                             const struct catalog_instance *instance);
-/* An element of health/checks. `service` is NULL for a node check. */
+/* An element of health/checks. `service` is NULL for a node check. For `is_masked`, see access_masks_check(). */
 void catalog_check_render(struct rk_json *json, const struct registry_item *check,
-                          const struct registry_item *service);
+                          const struct registry_item *service, bool is_masked);
 
 /* Helpers that render single fields. */
 void catalog_member_bytes(struct rk_json *json, const char *name, struct rk_bytes text);

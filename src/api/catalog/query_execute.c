@@ -52,7 +52,8 @@ static void found_render(struct catalog_list *list, struct found found)
         instance.service = instance.own.item;
     }
     rk_json_object_begin(&list->list.json);
-    catalog_health_render(&list->list.json, list->datacenter, &list->root, &instance);
+    catalog_health_render(&list->list.json, list->wants.access, list->datacenter, &list->root,
+                          &instance);
     rk_json_object_end(&list->list.json);
 }
 

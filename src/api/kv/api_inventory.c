@@ -182,7 +182,8 @@ static bool instances_step(struct answer_list *base)
     }
     if (!instance.is_own && catalog_wants_instance(&list->wants, &list->root, &instance)) {
         rk_json_object_begin(&base->json);
-        catalog_health_render(&base->json, list->datacenter, &list->root, &instance);
+        catalog_health_render(&base->json, list->wants.access, list->datacenter, &list->root,
+                              &instance);
         catalog_failure_render(&base->json, &list->root, &instance);
         rk_json_object_end(&base->json);
     }

@@ -105,7 +105,8 @@ static bool put_render(struct slice *slice)
     rk_buf_reset(event);
     sse_begin(event, "put", &json);
     const size_t brace = event->size - 1;
-    catalog_health_render(&json, watch->datacenter, cursor->root, &cursor->instance);
+    catalog_health_render(&json, watch->wants.access, watch->datacenter, cursor->root,
+                          &cursor->instance);
     sse_end(event, &json);
     slice->cost += event->size;
     const struct rk_bytes entry = {.data = event->data + brace,

@@ -180,7 +180,8 @@ static enum api_action command_make(struct api_call *call, const struct txn_read
             if (api_waits_for_refresh(call)) {
                 return API_READ;
             }
-            txn_services_collect(&call->root->registry, command.txn.ops, &call->prepared_body);
+            txn_services_collect(call->access, &call->root->registry, command.txn.ops,
+                                 &call->prepared_body);
         }
         trees_note(call->access, command.txn.ops);
         return reading->deletes_all
@@ -450,7 +451,7 @@ static void txn_read_finish(struct api_call *call, const struct sm_root *root,
     }
     sm_result_init(&result);
     sm_txn_read(root, &command.txn, &result);
-    txn_services_collect(&root->registry, command.txn.ops, &call->prepared_body);
+    txn_services_collect(call->access, &root->registry, command.txn.ops, &call->prepared_body);
     if (call->access != NULL) {
         sm_authorize_result(&call->access->token.rights, &result);
         trees_note(call->access, command.txn.ops);

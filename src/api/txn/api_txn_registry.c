@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "api/access.h"
 #include "api/answer.h"
 #include "api/catalog/catalog_render.h"
 #include "api/catalog/registration.h"
@@ -253,10 +254,12 @@ static void service_append(const struct registry_item *service, struct rk_buf *s
     rk_list_put(services, fields[REGISTRY_SERVICE_TAGS]);
 }
 
-/* Sets only the name and the tags of *ret. The last entry for an instance is its latest state. */
-static void service_find(struct rk_bytes services, const struct registry_item *check,
-                         struct registry_item *ret)
+/* Sets only the name and the tags of *ret. The last entry for an instance is its latest state. Returns whether the check,
+ * whose key is `row`, has an entry of its own, which marks it as unmasked. */
+static bool service_find(struct rk_bytes services, struct rk_bytes row,
+                         const struct registry_item *check, struct registry_item *ret)
 {
+    bool is_unmasked = false;
     struct registry_key wanted;
     struct rk_bytes key;
     struct rk_bytes name;
@@ -270,11 +273,13 @@ static void service_find(struct rk_bytes services, const struct registry_item *c
             ret->record.fields[REGISTRY_SERVICE_NAME] = name;
             ret->record.fields[REGISTRY_SERVICE_TAGS] = tags;
         }
+        is_unmasked |= rk_bytes_equal(key, row);
     }
+    return is_unmasked;
 }
 
-void txn_services_collect(const struct registry_root *root, struct rk_bytes ops,
-                          struct rk_buf *services)
+void txn_services_collect(const struct api_access *access, const struct registry_root *root,
+                          struct rk_bytes ops, struct rk_buf *services)
 {
     struct registry_item check;
     struct registry_item service;
@@ -289,6 +294,11 @@ void txn_services_collect(const struct registry_root *root, struct rk_bytes ops,
         const bool is_known = sets(op.verb)
                                   ? registry_record_read(REGISTRY_CHECK, op.value, &check.record)
                                   : registry_get(root, REGISTRY_CHECK, node, id, &check);
+        if (is_known && (sets(op.verb) || !access_masks_check(access, root, &check))) {
+            rk_list_put(services, op.key);
+            rk_list_put(services, rk_bytes_of(""));
+            rk_list_put(services, rk_bytes_of(""));
+        }
         if (is_known &&
             registry_get(root, REGISTRY_SERVICE, node,
                          registry_text(&check.record, REGISTRY_CHECK_SERVICE_ID), &service)) {
@@ -319,11 +329,11 @@ void txn_registered_render(struct rk_json *json, const char *datacenter,
         service_append(&node.item, services);
     } else {
         struct registry_item service = {.record.kind = REGISTRY_SERVICE};
+        const bool is_unmasked =
+            service_find(rk_buf_bytes(services), entry->key, &node.item, &service);
         /* The state machine's limit on the results does not include the tags. */
-        if (json->buf->size < SM_TXN_COST_MAX / 2) {
-            service_find(rk_buf_bytes(services), &node.item, &service);
-        }
-        catalog_check_render(json, &node.item, &service);
+        catalog_check_render(json, &node.item,
+                             json->buf->size < SM_TXN_COST_MAX / 2 ? &service : NULL, !is_unmasked);
     }
     rk_json_object_end(json);
 }

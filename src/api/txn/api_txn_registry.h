@@ -22,9 +22,10 @@ bool txn_registered_take(const char *kind, const struct rk_json_value *operation
 /* Appends the error message for a failed operation. */
 void txn_registered_what(struct rk_buf *what, const struct txn_op *op,
                          const struct sm_txn_error *error);
-/* Appends the names and tags of the instances whose checks are in `ops`. The results of a transaction lack them. */
-void txn_services_collect(const struct registry_root *root, struct rk_bytes ops,
-                          struct rk_buf *services);
+/* Appends the names and tags of the instances whose checks are in `ops`. The results of a transaction lack them. Also
+ * marks the checks that `access` sees unmasked, because its rules are no longer at hand when a write completes. */
+void txn_services_collect(const struct api_access *access, const struct registry_root *root,
+                          struct rk_bytes ops, struct rk_buf *services);
 /* Renders an operation's result as an element of Results. Adds an instance to `services`, for later checks. */
 void txn_registered_render(struct rk_json *json, const char *datacenter,
                            const struct sm_kv_entry *row, struct rk_buf *services);
