@@ -62,19 +62,31 @@ static void hash_make(struct acl_form *form)
     rk_buf_done(&record);
 }
 
-static void asterisk_check(struct acl_form *form)
+/* Such a rule grants too little, which its author notices, or denies nothing, which nobody does. Rules that are stored
+ * already, here or in the cluster from which ?keep-id copies them, stay valid. */
+static bool asterisk_check(struct acl_form *form)
 {
+    const struct rk_bytes rules = rk_buf_bytes(&form->fields[ACL_POLICY_RULES]);
+    const bool is_stored = form->call->parameters.keep_id ||
+                           rk_bytes_compare(form->item.fields[ACL_POLICY_TEXT],
+                                            rk_buf_bytes(&form->fields[ACL_POLICY_TEXT])) == 0;
     char text[WARNINGS_SIZE_MAX];
     struct acl_rule rule;
 
-    if (acl_rules_find_asterisk(rk_buf_bytes(&form->fields[ACL_POLICY_RULES]), &rule)) {
+    const bool is_refused = !is_stored && acl_rules_find_asterisk(rules, ACL_DENY, &rule);
+    if (is_refused || acl_rules_find_asterisk(rules, ACL_READ, &rule)) {
         const char *resource = acl_resource_text(rule.resource);
         (void)snprintf(text, sizeof(text),
-                       "\"*\" in a rule for %s%s is literal, not a wildcard: to match all names "
+                       "\"*\" in a %srule for %s%s is literal, not a wildcard: to match all names "
                        "with a prefix, use %s_prefix without \"*\"",
-                       resource, rule.is_prefix ? "_prefix" : "", resource);
+                       is_refused ? "deny " : "", resource, rule.is_prefix ? "_prefix" : "",
+                       resource);
+        if (is_refused) {
+            return acl_form_fault(form, text);
+        }
         warning_add(form->call, text);
     }
+    return true;
 }
 
 /* A policy that is restricted to other datacenters compiles to an empty rule set. */
@@ -89,7 +101,9 @@ bool acl_form_compile_policy(struct acl_form *form)
         rk_buf_printf(&form->response->body, "%" PRIu32 ": %s", fault.line, fault.reason);
         return false;
     }
-    asterisk_check(form);
+    if (!asterisk_check(form)) {
+        return false;
+    }
     if (datacenters.size > 0 &&
         !registry_list_has(datacenters, rk_bytes_of(form->call->options->datacenter))) {
         rk_buf_reset(&form->fields[ACL_POLICY_RULES]);

@@ -304,7 +304,7 @@ END_TEST
 
 static const char *const asterisks[][2] = {
     {"key `*` {policy=read} node a {policy=read} query a {policy=read}", "rule for key is literal"},
-    {"key a {policy=read} key_prefix `b/*` {policy=deny} node a {policy=read}",
+    {"key a {policy=read} key_prefix `b/*` {policy=write} node a {policy=read}",
      "for key_prefix is literal"},
     {"key a {policy=read} node_prefix `a\\\\u002ab` {policy=read}", "for node_prefix is literal"},
     {"/* key `*` {policy=read} */ key a {policy=read} # *", NULL},
@@ -323,6 +323,22 @@ START_TEST(asterisk_in_a_name_causes_a_warning)
                       "%s", headers);
         (void)snprintf(path, sizeof(path), "PUT acl/policy/%s", secured_uuid("ID").text);
     }
+}
+END_TEST
+
+#define DENIES "key `*` {policy=read} key_prefix `b/*` {policy=deny}"
+
+START_TEST(asterisk_in_a_deny_rule_is_refused_unless_it_is_stored)
+{
+    static const char refusal[] = "in a deny rule for key_prefix is literal";
+    static const char path[] = "PUT acl/policy/00000000-0000-4000-8000-000000000007";
+
+    secured_expect(ROOT_SECRET, "PUT acl/policy", "{'Name':'p','Rules':'" DENIES "'}", 500,
+                   refusal);
+    secured_do("PUT acl/policy?keep-id",
+               "{'ID':'00000000-0000-4000-8000-000000000007','Name':'p','Rules':'" DENIES "'}");
+    secured_do(path, "{'Name':'renamed','Rules':'" DENIES "'}");
+    secured_expect(ROOT_SECRET, path, "{'Name':'p','Rules':'acl = read " DENIES "'}", 500, refusal);
 }
 END_TEST
 
@@ -443,6 +459,7 @@ TEST_SUITE(secured_admin)
     tcase_add_loop_test(tcase, policy_applies_only_in_its_datacenters, 0, 2);
     tcase_add_loop_test(tcase, asterisk_in_a_name_causes_a_warning, 0,
                         sizeof(asterisks) / sizeof(asterisks[0]));
+    tcase_add_test(tcase, asterisk_in_a_deny_rule_is_refused_unless_it_is_stored);
     tcase_add_test(tcase, token_links_at_most_32_distinct_policies);
     tcase_add_test(tcase, sizes_are_limited);
     tcase_add_test(tcase, there_are_at_most_4096_policies);
