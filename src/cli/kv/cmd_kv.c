@@ -5,6 +5,7 @@
 #include "base/equal.h"
 #include "base/limits.h"
 #include "base/net/http_status.h"
+#include "base/text/json_write.h"
 #include "cli/call.h"
 #include "cli/cli.h"
 #include "cli/confirm.h"
@@ -93,12 +94,28 @@ struct survey {
     bool is_denied;   /* the token may not list them, which leaves the decision to the server */
 };
 
+/* Returns a new string with `name` as listings show it, which replace bytes that are not UTF-8. */
+static json_t *listed_name_new(const char *name)
+{
+    struct rk_json json;
+    struct rk_buf text;
+
+    rk_buf_init(&text, UINT32_MAX);
+    rk_json_init(&json, &text, false);
+    (void)rk_json_bytes(&json, rk_bytes_of(name));
+    json_t *listed = json_loadb((const char *)text.data, text.size, JSON_DECODE_ANY, NULL);
+    rk_buf_done(&text);
+    return listed;
+}
+
 /* Counts at least the first `count_max` keys. Returns false after it has reported a failure, which with `needs_folder`
  * includes a key outside the folder `name`. */
 static bool survey_take(const struct cli *cli, const char *name, uint64_t count_max,
                         bool needs_folder, struct survey *ret)
 {
     struct call call = call_begin(cli, "GET", "/v1/kv/", NULL);
+    json_t *listed = listed_name_new(name);
+    const struct rk_bytes shown = rk_bytes_of(json_string_value(listed));
     bool is_good = true;
 
     *ret = (struct survey){.count = 0};
@@ -117,8 +134,10 @@ static bool survey_take(const struct cli *cli, const char *name, uint64_t count_
         const json_t *keys = call_json(&call);
         for (size_t i = 0; is_good && i < json_array_size(keys); i++, ret->count++) {
             const char *key = json_string_value(json_array_get(keys, i));
-            ret->has_own_key |= rk_bytes_equal_text(rk_bytes_of(key), name);
-            if (needs_folder && key_is_outside_folder(rk_bytes_of(name), rk_bytes_of(key))) {
+            ret->has_own_key |= rk_bytes_equal_text(shown, key);
+            /* A key lacks the prefix if it completes the name's last character. */
+            if (needs_folder && (!rk_bytes_has_prefix(rk_bytes_of(key), shown) ||
+                                 key_is_outside_folder(shown, rk_bytes_of(key)))) {
                 cli_note(cli,
                          "nothing was deleted: %s also matches %s; name the folder as %s/, or pass "
                          "--prefix to delete all matches",
@@ -127,6 +146,7 @@ static bool survey_take(const struct cli *cli, const char *name, uint64_t count_
             }
         }
     } while (is_good && call.cursor.size > 0 && ret->count < count_max);
+    json_decref(listed);
     call_done(&call);
     return is_good;
 }

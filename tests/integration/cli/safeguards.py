@@ -354,6 +354,19 @@ def test_import_skips_held_locks() -> None:
     api("PUT", "session/destroy/" + session)
 
 
+def test_name_that_is_not_utf8_is_deleted_and_counted() -> None:
+    name = os.fsdecode(b"a\xc3")
+    for key in "a%C3", "a%C3/b":
+        api("PUT", f"kv/{key}")
+    run("kv", "delete", name, "--recurse", says="Deleted 2 keys")
+    assert live() == {}
+    for key in "a%C3", "a%C3%A9":
+        api("PUT", f"kv/{key}")
+    done = subprocess.run(["raftkv", "kv", "delete", name, "--recurse"], capture_output=True, timeout=DEADLINE_S)
+    assert done.returncode == 1 and b"also matches" in done.stderr, done
+    run("kv", "delete", name, says="Deleted 1 key")
+
+
 def from_scratch(case: Callable[[], None]) -> Callable[[], None]:
     @functools.wraps(case)
     def wrapped() -> None:
