@@ -24,6 +24,15 @@ static bool needs_key(const struct client_request *request)
            write_key_has_route(request->url) && !write_key_is_needless(request->url, request->body);
 }
 
+/* A write without a key cannot leave a node that is frozen, but a read can, so one goes first. */
+static bool needs_live_node(const struct nodes *nodes, const struct client_request *request)
+{
+    return strcmp(request->method, "GET") != 0 && *request->url == '/' && request->token == NULL &&
+           !request->is_repeatable && !request->is_blocking &&
+           request->timeout_ms >= CLIENT_CALL_TIMEOUT_MS && nodes->count > 1 &&
+           nodes->time.until_ms == 0 && !write_key_has_route(request->url);
+}
+
 static bool is_time_current(const struct nodes *nodes)
 {
     return rk_monotonic_ms() < nodes->time.until_ms;
@@ -112,6 +121,9 @@ bool keyed_write_send(const struct client_request *request, struct client_respon
 {
     struct nodes *nodes = transfer_nodes();
 
+    if (needs_live_node(nodes, request)) {
+        return !time_fetch(nodes, request, response);
+    }
     /* A node that wakes up while the command still waits refuses the expired key, and gets a new one. */
     for (uint32_t i = 0; i < KEYS_MAX && (i == 0 ? needs_key(request) : !is_time_current(nodes));
          i++) {
