@@ -8,6 +8,7 @@
 #include "cli/input.h"
 #include "cli/reply.h"
 #include "cli/schema/source.h"
+#include "schema/schema.h"
 #include "settings/settings.h"
 #include "statemachine/apps/apps.h"
 
@@ -39,13 +40,29 @@ static json_t *steps_parse(const char *text)
     return steps;
 }
 
-static bool schema_set(const struct cli *cli, json_t *definition, const char *path)
+static bool may_have_typo(struct rk_bytes text)
+{
+    struct schema_budget budget = {SCHEMA_COMPILE_STEPS};
+    struct schema_violation violation;
+    struct schema *schema = NULL;
+    const enum rk_status status =
+        text.size == 0 ? RK_OK
+                       : schema_compile(text, &(struct schema_options){.refuses_typos = true},
+                                        &budget, &schema, &violation);
+
+    schema_free(schema);
+    return status != RK_OK;
+}
+
+static bool schema_set(const struct cli *cli, json_t *definition, const char *path, bool is_stored)
 {
     struct rk_buf text;
 
     rk_buf_init(&text, INPUT_SIZE_MAX);
-    /* Only the server knows whether the schema is new. */
-    bool is_ok = schema_source_read(cli, path, SCHEMA_LENIENT, &text) == CLI_DONE;
+    /* The server accepts a typo only in the schema that it has stored. */
+    const bool is_lenient = !is_stored || may_have_typo(reply_bytes(definition, "Schema"));
+    bool is_ok = schema_source_read(cli, path, is_lenient ? SCHEMA_LENIENT : SCHEMA_NO_TYPOS,
+                                    &text) == CLI_DONE;
     if (is_ok && text.size == 0) {
         /* The server would take an empty text for the removal of the schema. */
         cli_note(cli, "%s: the schema file is empty", path);
@@ -77,7 +94,7 @@ bool app_definition_equal(const json_t *a, const json_t *b)
 }
 
 bool app_definition_set(const struct cli *cli, json_t *definition, const struct app_field *field,
-                        const char *value)
+                        const char *value, bool is_stored)
 {
     if (strcmp(value, "none") == 0 &&
         args_list_contains(ARGS_LIST(ARGS_AFTER, ARGS_PROFILE, ARGS_SCHEMA, ARGS_STEPS),
@@ -100,7 +117,7 @@ bool app_definition_set(const struct cli *cli, json_t *definition, const struct 
         return true;
     }
     if (field->flag == ARGS_SCHEMA) {
-        return schema_set(cli, definition, value);
+        return schema_set(cli, definition, value, is_stored);
     }
     if (field->flag == ARGS_STEPS && !app_definition_has_policy(definition)) {
         json_object_set_new(definition, "Policy", json_object());

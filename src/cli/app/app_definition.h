@@ -20,9 +20,11 @@ extern const uint32_t app_fields_count;
 
 /* Sets a field from UTF-8 text. Steps are separated by commas, and a schema is read from the file `value`. The value "none"
  * removes the predecessor, the profile or the schema, or sets the policy to null. The other fields of the policy have no
- * effect unless it has steps. Returns false after it has reported an unusable schema. */
+ * effect unless it has steps. `is_stored`: `definition` is what the server has now. Returns false after it has
+ * reported an unusable schema. */
 RK_MUST_USE bool app_definition_set(const struct cli *cli, json_t *definition,
-                                    const struct app_field *field, const char *value);
+                                    const struct app_field *field, const char *value,
+                                    bool is_stored);
 
 /* Applies a repeated --profile, after the other fields have been set. */
 void app_definition_set_profiles(const struct cli *cli, json_t *definition,

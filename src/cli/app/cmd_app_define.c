@@ -143,7 +143,7 @@ static enum cli_exit definition_edit(const struct cli *cli, const struct args *a
             return cli_fail(cli, CLI_USAGE, "--%s needs a rollout policy; pass --steps",
                             flag_table[field->flag].name);
         }
-        if (!app_definition_set(cli, definition, field, args->given[field->flag])) {
+        if (!app_definition_set(cli, definition, field, args->given[field->flag], true)) {
             return CLI_USAGE;
         }
     }

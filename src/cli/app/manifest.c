@@ -178,7 +178,8 @@ static bool field_read(struct manifest *manifest, const struct app_field *field,
     if (field->flag == ARGS_KEEP_ORDER) {
         return value->kind == DOCUMENT_BOOLEAN
                    ? app_definition_set(manifest->cli, definition, field,
-                                        value->text.size == strlen("true") ? "true" : "false")
+                                        value->text.size == strlen("true") ? "true" : "false",
+                                        false)
                    : fail(manifest, value, "expected true or false");
     }
     manifest->has_steps |= field->flag == ARGS_STEPS;
@@ -202,7 +203,7 @@ static bool field_read(struct manifest *manifest, const struct app_field *field,
         }
     }
     const char *text = text_take(manifest, value);
-    return text != NULL && app_definition_set(manifest->cli, definition, field, text);
+    return text != NULL && app_definition_set(manifest->cli, definition, field, text, false);
 }
 
 /* A shared `after` also applies to the app that it names. That app takes the value of the next scope instead. */
@@ -222,7 +223,7 @@ static bool after_read(struct manifest *manifest, const struct app_field *field,
             return fail(manifest, value, "invalid name of an app");
         }
         if (json_object_get(manifest->definitions, name) != definition) {
-            return app_definition_set(manifest->cli, definition, field, name);
+            return app_definition_set(manifest->cli, definition, field, name, false);
         }
     }
     return true;

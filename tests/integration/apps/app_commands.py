@@ -29,6 +29,8 @@ def test_set_changes_only_what_is_given():
     run("app set keep --layer keep/ --schema keep.json --service web --steps 1,50%,100% --bake 7s")
     run("app set keep --max-failures 2")
     run("app set keep --schema empty.json", 2, "empty")
+    write("typo.json", '{"tpye": "object"}')
+    run("app set keep --schema typo.json", 2, "app set: invalid schema: typo.json")
     run("app set keep --steps ''", 2)
     run("app set keep --steps 1,,100%", 1)
     same(document("keep"), {"port": 80})
