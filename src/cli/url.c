@@ -62,13 +62,18 @@ void url_flags(struct rk_buf *url, const struct args *args)
     }
 }
 
+void url_no_strict(struct rk_buf *url)
+{
+    url_query(url, "strict=false");
+}
+
 void url_confirmations(struct rk_buf *url, const struct args *args)
 {
     if (args_has(args, ARGS_ALL)) {
         url_query(url, "all");
     }
     if (args_has(args, ARGS_NO_STRICT)) {
-        url_query(url, "strict=false");
+        url_no_strict(url);
     }
 }
 

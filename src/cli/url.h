@@ -20,6 +20,8 @@ void url_number(struct rk_buf *url, const char *name, uint64_t value);
 
 /* Appends the given flags that are query parameters of key and service requests, such as --cas and --stale. */
 void url_flags(struct rk_buf *url, const struct args *args);
+/* Appends the parameter that lifts the refusals which protect apps. */
+void url_no_strict(struct rk_buf *url);
 /* Appends the parameters with which --all and --no-strict lift the server's refusals of a delete or a transaction. */
 void url_confirmations(struct rk_buf *url, const struct args *args);
 

@@ -5,6 +5,7 @@
 #include "base/text/parse.h"
 #include "cli/kv/kv_batch.h"
 #include "cli/migrate/key_listing.h"
+#include "cli/url.h"
 
 enum { ROUNDS_MAX = 5, RETRY_MS = 500, NOTES_MAX = 20 };
 
@@ -135,13 +136,18 @@ static bool batch_send(struct pass *pass)
     if (batch->ops_count == 0) {
         return true;
     }
+    struct rk_buf url;
+    url_begin(&url, "/v1/txn", NULL);
     /* The source has deleted these keys already, so an app must not stop the copy. */
-    const char *url = pass->batch_deletions_count > 0 ? "/v1/txn?strict=false" : "/v1/txn";
+    if (pass->batch_deletions_count > 0) {
+        url_no_strict(&url);
+    }
     endpoint_call(target, &(struct client_request){.method = "PUT",
-                                                   .url = url,
+                                                   .url = url_text(&url),
                                                    .body = kv_batch_finish(batch),
                                                    .timeout_ms = CLIENT_CALL_TIMEOUT_MS,
                                                    .is_repeatable = true});
+    rk_buf_done(&url);
     const uint32_t status = target->response.status;
     if (status == HTTP_STATUS_OK) {
         pass->written_count += batch->ops_count - pass->batch_deletions_count;

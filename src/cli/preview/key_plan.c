@@ -351,6 +351,6 @@ void key_plan_confirm(struct rk_buf *url, const struct args *args, const struct 
                                      !preview->is_partial;
 
     if (is_valid_as_a_whole || args_has(args, ARGS_NO_STRICT)) {
-        url_query(url, "strict=false");
+        url_no_strict(url);
     }
 }
