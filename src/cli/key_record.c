@@ -5,6 +5,7 @@
 
 #include "base/text/json_read.h"
 #include "base/text/parse.h"
+#include "base/time_units.h"
 
 bool key_folder_prefix(const char *typed, char ret[static RK_KEY_SIZE_MAX + 1])
 {
@@ -45,7 +46,7 @@ static bool number_read(const struct rk_json_value *value, uint64_t *ret)
 
 bool key_ttl_read(const struct rk_json_value *value, uint64_t *ret_ms)
 {
-    enum { TTL_SIZE_MAX = 64, NS_PER_MS = 1000 * 1000 };
+    enum { TTL_SIZE_MAX = 64 };
     struct rk_buf text;
     int64_t ttl_ns = 0;
 
