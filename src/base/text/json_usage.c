@@ -6,6 +6,7 @@
 #include "base/ascii.h"
 #include "base/assert.h"
 #include "base/heap.h"
+#include "base/text/slice.h"
 
 enum {
     /* USED and IGNORED are stored at the first byte of a value, the others at the last byte of an object. */
@@ -161,9 +162,7 @@ bool rk_json_text_is_zero(struct rk_bytes text)
     struct rk_json_value value;
     struct rk_json_fault fault;
 
-    while (text.size > 0 && text.data[text.size - 1] <= ' ') {
-        text.size--;
-    }
+    text = text_trim(text);
     return text.size == 0 || (rk_json_read(text, &value, &fault) == RK_OK && is_zero(&value));
 }
 
