@@ -64,21 +64,16 @@ static bool has_route(const char *const *list, const char *path)
     return *list != NULL;
 }
 
-static bool has_name(const char *const *list, struct rk_bytes quoted)
-{
-    while (*list != NULL && !(quoted.size == 0 ? **list == '\0' : rk_json_name_is(quoted, *list))) {
-        list++;
-    }
-    return *list != NULL;
-}
-
 bool consul_fields_define(const struct api_call *call, const struct rk_json_unused *field)
 {
+    const struct rk_bytes object =
+        field->object_name.size > 0 ? field->object_name : rk_bytes_of("\"\"");
+
     for (size_t i = 0; i < RK_COUNT_OF(rows); i++) {
         const struct row *row = &rows[i];
         if ((row->routes == NULL || has_route(row->routes, call->route->path)) &&
-            has_name(row->objects, field->object_name) && has_name(row->fields, field->name) &&
-            (field->is_echo || !row->needs_echo)) {
+            rk_json_name_is_in(object, row->objects) &&
+            rk_json_name_is_in(field->name, row->fields) && (field->is_echo || !row->needs_echo)) {
             return true;
         }
     }

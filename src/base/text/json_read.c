@@ -222,6 +222,14 @@ bool rk_json_name_is(struct rk_bytes quoted, const char *name)
     return *name == '\0' && rest.size == 0;
 }
 
+bool rk_json_name_is_in(struct rk_bytes quoted, const char *const *names)
+{
+    while (*names != NULL && !rk_json_name_is(quoted, *names)) {
+        names++;
+    }
+    return *names != NULL;
+}
+
 void rk_json_pick(const struct rk_json_value *object, const char *const *names, uint32_t count,
                   struct rk_json_value *ret)
 {

@@ -62,6 +62,8 @@ bool rk_json_walk_element(struct rk_json_walk *walk, struct rk_json_value *ret);
 
 /* Whether the quoted field name equals the ASCII string `name`, ignoring case. */
 bool rk_json_name_is(struct rk_bytes quoted, const char *name);
+/* The same for a list that ends with NULL. */
+bool rk_json_name_is_in(struct rk_bytes quoted, const char *const *names);
 
 /* Sets ret[i] to the field names[i] of `object`, which must be an object (asserted). The last duplicate
  * wins. A missing field yields a null with empty text; see rk_json_is_given(). */

@@ -176,14 +176,6 @@ void rk_json_mark_invalid(const struct rk_json_value *field, const char *fault)
     rk_json_mark_ignored(field);
 }
 
-static bool is_one_of(struct rk_bytes name, const char *const *names)
-{
-    while (*names != NULL && !rk_json_name_is(name, *names)) {
-        names++;
-    }
-    return *names != NULL;
-}
-
 /* Whether a zero value could be meant to override a default, unlike null and "". */
 static bool can_override(const struct rk_json_value *value)
 {
@@ -198,9 +190,9 @@ static bool is_harmless(struct rk_bytes name, const struct rk_json_value *value,
                                             "ContentHash", NULL};
     static const char *const scopes[] = {"Namespace", "Partition", NULL};
 
-    return is_one_of(name, read_only) ||
+    return rk_json_name_is_in(name, read_only) ||
            (is_zero(value) && !(reports_zero && can_override(value))) ||
-           (is_one_of(name, scopes) && value->kind == RK_JSON_TEXT &&
+           (rk_json_name_is_in(name, scopes) && value->kind == RK_JSON_TEXT &&
             rk_json_name_is(value->text, "default"));
 }
 
@@ -211,7 +203,7 @@ static bool is_derived(struct rk_bytes name)
     static const char *const derived[] = {"Datacenter", "ServiceName", "ServiceTags", "Type",
                                           "Interval",   "Timeout",     NULL};
 
-    return is_one_of(name, derived);
+    return rk_json_name_is_in(name, derived);
 }
 
 static bool was_read_from_server(const struct rk_json_value *object)
