@@ -87,6 +87,7 @@ START_TEST(write_is_validated_by_origin_and_host)
     const struct answer *answer = put("/v1/kv/a", "1");
     ck_assert_uint_eq(answer->status, refusal != NULL ? 403 : 200);
     ck_assert_ptr_nonnull(strstr(answer->body, refusal != NULL ? refusal : "true"));
+    harness.headers_count = 0;
     ck_assert_uint_eq(get("/v1/kv/a")->status, refusal != NULL ? 404 : 200);
 }
 END_TEST
