@@ -73,7 +73,7 @@ http PUT "$(url "$AT")/v1/agent/service/register" -d "{\"Name\": \"far\", \"Addr
 http PUT "$(url 1)/v1/catalog/register" -d "{\"Node\": \"n1\", \"SkipNodeUpdate\": true, \"Service\": {\"Service\": \"kept\", \"Port\": 1},
     \"Check\": {\"Name\": \"kept\", \"ServiceID\": \"kept\", \"Status\": \"passing\", \"Definition\": {\"HTTP\": \"/path\"}}}"
 expect_shown kept 'passing: This check is not run: *'
-expect_shown path "passing: HTTP GET $TARGET/path[?]a: 200 OK *"
+expect_shown path "passing: HTTP GET $TARGET/path[?]<hidden>: 200 OK *"
 expect_shown portless 'critical: This check is not run: HTTP GET /path: *service with a port*'
 expect_shown far 'critical: This check is not run: HTTP GET http://[[]::2]:80/path: *forbidden*'
 expect_shown web "passing: HTTP GET $TARGET/web: 200 OK Output: said web"
