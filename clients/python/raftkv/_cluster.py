@@ -26,8 +26,8 @@ STALE_READ_S = 2
 LOGIN_S = 10  # a node may need 5 s to fetch the issuer's keys
 PATHS = ("ca", "cert", "key", "token_file", "login_file")  # fields of Cluster
 FAILURES = (Error, OSError, ValueError, http.client.HTTPException)
-IMPLIED_HTTPS = ("with a token, an address without a scheme means HTTPS: set RAFTKV_CA to the cluster's ca.pem, "
-                 "or write http://HOST:8500 to send the token unencrypted")
+IMPLIED_HTTPS = ("with a token, an address without a scheme means HTTPS: set RAFTKV_CA to the cluster's "
+                 "ca.pem, or write http://HOST:8500 to send the token unencrypted")
 T = TypeVar("T")
 
 
@@ -141,7 +141,8 @@ def parse_address(address: str, scheme: str, has_token: bool) -> Node:
         is_plain = url.path.isascii() and not re.search(r"[\0- @?#]", address)
         if url.scheme in ("http", "https") and url.hostname and is_plain:
             default = {"http": 80, "https": 443}[url.scheme] if "://" in address else 8500
-            protects = has_token and scheme == "http" and "://" not in address and not is_loopback(url.hostname)
+            is_plain_by_default = scheme == "http" and "://" not in address
+            protects = has_token and is_plain_by_default and not is_loopback(url.hostname)
             return Node("https" if protects else url.scheme, url.hostname, url.port or default,
                         url.path.rstrip("/"), protects)
     raise Error(f"RAFTKV_ADDR: expected HOST, HOST:PORT or http[s]://HOST:PORT[/PREFIX], not {address!r}")
@@ -183,7 +184,8 @@ class Connection:
         self._cluster, self._pid = cluster, os.getpid()
         scheme = "https" if cluster.ca or cluster.cert else "http"
         has_token = bool(cluster.token or cluster.token_file or cluster.login_method)
-        self.nodes = [parse_address(it.strip(), scheme, has_token) for it in (cluster.addr or "127.0.0.1").split(",")]
+        self.nodes = [parse_address(it.strip(), scheme, has_token)
+                      for it in (cluster.addr or "127.0.0.1").split(",")]
         random.SystemRandom().shuffle(self.nodes)  # spreads a fleet over the nodes
         self.nodes_tried = 0  # counts a node after its last address
         self._addresses: list[tuple[int, Any]] = []  # those of nodes[0] that have not failed

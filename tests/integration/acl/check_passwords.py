@@ -22,7 +22,8 @@ class Service(BaseHTTPRequestHandler):
     """Passes only a check that sends all its passwords."""
 
     def do_GET(self) -> None:
-        is_complete = (self.headers["Authorization"] == "Basic " + base64.b64encode(f"me:{SECRET}".encode()).decode()
+        login = base64.b64encode(f"me:{SECRET}".encode()).decode()
+        is_complete = (self.headers["Authorization"] == f"Basic {login}"
                        and self.headers["X-Key"] == SECRET and self.path.endswith(SECRET))
         self.send_response_only(302 if self.path.startswith("/loop") else 200 if is_complete else 401)
         self.send_header("Location", self.path)
@@ -36,14 +37,15 @@ def call(token: str, method: str, path: str, body: Any = None) -> str:
 
 
 def token_with(name: str, level: str) -> str:
-    rules = f'service "web" {{ policy = "{level}" }} node_prefix "" {{ policy = "read" }} key "a" {{ policy = "write" }}'
+    rules = (f'service "web" {{ policy = "{level}" }} '
+             'node_prefix "" { policy = "read" } key "a" { policy = "write" }')
     call(ROOT, "PUT", "acl/policy", {"Name": name, "Rules": rules})
     return str(json.loads(call(ROOT, "PUT", "acl/token", {"Policies": [{"Name": name}]}))["SecretID"])
 
 
 def definition(path: str) -> dict[str, Any]:
-    return {"HTTP": f"http://me:{SECRET}@{TARGET}/{path}?key={SECRET}", "Header": {"X-Key": [SECRET]}, "Body": SECRET,
-            "Interval": "1s"}
+    return {"HTTP": f"http://me:{SECRET}@{TARGET}/{path}?key={SECRET}", "Header": {"X-Key": [SECRET]},
+            "Body": SECRET, "Interval": "1s"}
 
 
 def first_event(token: str) -> str:
@@ -56,7 +58,8 @@ def test_only_a_writer_sees_the_definition() -> None:
     requests = [("GET", path) for path in ("health/service/web", "health/checks/web", "health/node/outside",
                                            "health/state/any", "agent/checks?node=outside",
                                            "agent/health/service/name/web?node=outside", "query/web/execute")]
-    for request in [*requests, ("PUT", "txn", [GET]), ("PUT", "txn", [GET, WRITE])] * 2:  # also from the cache
+    # The second round is served from the cache.
+    for request in [*requests, ("PUT", "txn", [GET]), ("PUT", "txn", [GET, WRITE])] * 2:
         check(call(WRITER, *request).count(SECRET) == 4, request)
         shown = call(READER, *request)
         check(SECRET not in shown and "X-Key" in shown, (request, shown))
@@ -73,7 +76,8 @@ def test_output_and_log_have_no_password() -> None:
     def outputs() -> list[str]:
         return [it["Output"] for it in json.loads(call(ROOT, "GET", "health/checks/db"))]
 
-    call(ROOT, "PUT", "agent/service/register", {"Name": "db", "Checks": [definition("health"), definition("loop")]})
+    call(ROOT, "PUT", "agent/service/register",
+         {"Name": "db", "Checks": [definition("health"), definition("loop")]})
     passed, failed = wait_for("the results", lambda: all(outputs()) and outputs())
     check(passed.startswith(f"HTTP GET http://<hidden>@{TARGET}/health?<hidden>: 200"), passed)
     check("redirects" in failed and SECRET not in failed + NODE.log(), failed)
@@ -88,13 +92,15 @@ def test_migration_copies_the_passwords() -> None:
         same(json.dumps(target.json("/v1/health/checks/web", token=token)).count(SECRET), 4)
 
 
-with ThreadingHTTPServer(("127.0.0.1", 0), Service) as service, Cluster("raftkvd", 1, ["--acl=on"]) as cluster:
+with ThreadingHTTPServer(("127.0.0.1", 0), Service) as service, \
+        Cluster("raftkvd", 1, ["--acl=on"]) as cluster:
     threading.Thread(target=service.serve_forever, daemon=True).start()
     NODE, TARGET = cluster.nodes[0], f"127.0.0.1:{service.server_address[1]}"
     call("", "PUT", "acl/bootstrap?insecure-peers", {"BootstrapSecret": ROOT})
     READER, WRITER = token_with("reader", "read"), token_with("writer", "write")
     call(ROOT, "PUT", "catalog/register", {
         "Node": "outside", "Address": "127.0.0.1", "Service": {"Service": "web"},
-        "Check": {"CheckID": "web", "ServiceID": "web", "Status": "passing", "Definition": definition("health")}})
+        "Check": {"CheckID": "web", "ServiceID": "web", "Status": "passing",
+                  "Definition": definition("health")}})
     call(ROOT, "POST", "query", {"Name": "web", "Service": {"Service": "web"}, "Token": WRITER})
     run_cases(cases_in(globals()))

@@ -1,4 +1,4 @@
-"""The cases of tokens_select_https.sh. The nodes speak plain HTTP, so a request that succeeds was not encrypted."""
+"""The cases of tokens_select_https.sh. The nodes speak plain HTTP, so only plain requests succeed."""
 import json
 import os
 import subprocess
@@ -56,7 +56,7 @@ def test_loopback_and_http_and_no_token_stay_plain() -> None:
 
 
 def test_listed_members_get_https_unless_the_address_has_http() -> None:
-    check(REASON in run(f"status --addr {NODE.client} --token-file token --json")[1], "status used plain HTTP")
+    check(REASON in run(f"status --addr {NODE.client} --token-file token --json")[1], "no reason")
     status, output = run(f"status --addr http://{NODE.client} --token-file token --json")
     check(status == 0 and REASON not in output, output)
 

@@ -82,7 +82,8 @@ def write_that_moved_on_is_applied_once() -> None:
 def write_without_a_key_avoids_a_silent_node() -> None:
     with socket.create_server(("127.0.0.1", 0)) as silent:  # accepts connections, as a stopped process does
         addresses = f"127.0.0.1:{silent.getsockname()[1]},{NODE}"
-        subprocess.run(["raftkv", "app", "freeze", "-m", "sale", "--addr", addresses], check=True, timeout=120)
+        subprocess.run(["raftkv", "app", "freeze", "-m", "sale", "--addr", addresses],
+                       check=True, timeout=120)
 
 
 run_cases_together([write_that_was_given_up_has_expired, write_that_moved_on_is_applied_once,

@@ -362,7 +362,8 @@ def test_name_that_is_not_utf8_is_deleted_and_counted() -> None:
     assert live() == {}
     for key in "a%C3", "a%C3%A9":
         api("PUT", f"kv/{key}")
-    done = subprocess.run(["raftkv", "kv", "delete", name, "--recurse"], capture_output=True, timeout=DEADLINE_S)
+    done = subprocess.run(["raftkv", "kv", "delete", name, "--recurse"], capture_output=True,
+                          timeout=DEADLINE_S)
     assert done.returncode == 1 and b"also matches" in done.stderr, done
     run("kv", "delete", name, says="Deleted 1 key")
 

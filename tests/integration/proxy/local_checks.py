@@ -114,8 +114,8 @@ class World(contextlib.ExitStack):
     def start(self, *flags: str, until: str = RUNNING) -> None:
         if self.proxy.process:
             self.proxy.stop()
-        self.proxy.flags = ["--addr", f"http://{self.node.client}", "--node=m", f"--members-file={self.folder}/m",
-                            *flags]
+        self.proxy.flags = ["--addr", f"http://{self.node.client}", "--node=m",
+                            f"--members-file={self.folder}/m", *flags]
         self.machine.run(self.proxy.__enter__)
         wait_for(until, lambda: until in self.proxy.log())
 

@@ -154,9 +154,11 @@ def test_web_pages_are_judged_as_at_a_node():
         ]:
             same(proxy.request("PUT", "/v1/kv/a", "x", headers=headers).status, status, str(headers))
         for headers, status in [
-            ({}, 200), ({"Accept-Language": "*", "Sec-Fetch-Mode": "cors"}, 200), ({"Accept-Language": "en"}, 403),
+            ({}, 200), ({"Accept-Language": "*", "Sec-Fetch-Mode": "cors"}, 200),
+            ({"Accept-Language": "en"}, 403),
         ]:
-            same(proxy.request("GET", "/v1/kv/a", headers=headers | {"Host": "a.example"}).status, status, str(headers))
+            response = proxy.request("GET", "/v1/kv/a", headers=headers | {"Host": "a.example"})
+            same(response.status, status, str(headers))
 
 
 run_cases(cases_in(globals()))
