@@ -30,6 +30,7 @@ class Front(ThreadingHTTPServer):
         super().__init__((host, port), Connection)
         self.target, self.prefix, self.address = world.address, prefix, f"{host}:{self.server_port}"
         self.fault = ""
+        self.spares_reads = False  # `fault` applies only to writes
         self.next_faults: list[str] = []  # a new connection gives this address one of them
         self.connections: list[Connection] = []
         self.paths: list[str] = []
@@ -56,10 +57,13 @@ class Connection(BaseHTTPRequestHandler):
         body = self.rfile.read(int(self.headers["Content-Length"] or 0))
         self.server.paths.append(self.path)
         response = NOT_FOUND
-        if self.path.startswith(self.server.prefix + "/v1/") and not (self.fault or self.server.fault):
+        is_spared = self.server.spares_reads and self.command == "GET"
+        if self.path.startswith(self.server.prefix + "/v1/") and \
+                (is_spared or not (self.fault or self.server.fault)):
             response = try_request(self.server.target, self.command,
                                    self.path.removeprefix(self.server.prefix), body, dict(self.headers))
-        if fault := self.fault or self.server.fault:  # it may have begun while the request waited
+        # The fault may have begun while the request waited.
+        if fault := "" if is_spared else self.fault or self.server.fault:
             response = REFUSALS.get(fault, LEADERLESS)
         if fault == "hung":
             self.rfile.read()
@@ -165,6 +169,7 @@ def test_command_leaves_full_nodes(world: World) -> None:
     done = command("full", f"{HOSTS[0]}:{free_port()}", "kv", "get", "key")
     check("no room" in done.stderr, f"a node that is down hides the cause: {done.stderr}")
     # This write has no idempotency key, so it moves on only after "not-done".
+    first.spares_reads = True
     for fault, count in ("throttled", 0), ("full", 1):
         command(fault, second.address, "acl", "bootstrap")
         same(sum("bootstrap" in path for path in second.paths), count, fault)
