@@ -170,7 +170,9 @@
                   "Time for which the command keeps running after the instance is deregistered.",  \
                   .default_value = "0s")))                                                         \
     SWITCH(DRY_RUN, "dry-run", "Report what would be done, and write nothing.",                    \
-           .conflicts = ARGS_LIST(ARGS_FOLLOW))                                                    \
+           .conflicts = ARGS_LIST(ARGS_FOLLOW),                                                    \
+           USES(IN("proxy", "Only check the settings, which is safe while a proxy is running. "    \
+                            "With a token and no CA, each address must have a scheme.")))          \
     VALUE(ENCRYPTION_KEY_FILE, "encryption-key-file", "FILE", FILE_NAME, encryption_key_file,      \
           "Keys for reading an encrypted backup or data directory.")                               \
     VALUE(ENV_SEPARATOR, "env-separator", "TEXT", SEPARATOR, env_separator,                        \

@@ -122,9 +122,10 @@ static const struct options_row rows[] = {
      AT(allowed_hosts),
      .help =
          "Additional host names that the node's DNS rebinding protection accepts. This protection "
-         "is active when `client-listen` is a loopback address. It covers writes that come "
+         "is active when `client-listen` is a loopback address. It covers requests that come "
          "directly from a browser and carry no ACL token. The host name in such a request must be "
-         "an IP address, `localhost`, the host of `client-advertise` or a name in this list."},
+         "an IP address, `localhost`, a host in `client-advertise` or `allowed-origins`, or a name "
+         "in this list."},
     {.section = "Cluster settings",
      .key = "initial-cluster",
      .kind = OPTIONS_CLUSTER,

@@ -238,10 +238,18 @@ static enum cli_exit arguments_take(struct cli *cli, const struct args *args)
                         "the proxy needs no token. To give one to all local users, use "
                         "--default-token-file");
     }
-    return args->default_token_file == NULL ||
-                   credentials_load_token(cli, "--default-token-file", args->default_token_file)
-               ? CLI_DONE
-               : CLI_USAGE;
+    if (args->default_token_file != NULL &&
+        !credentials_load_token(cli, "--default-token-file", args->default_token_file)) {
+        return CLI_USAGE;
+    }
+    /* A proxy that uses the wrong scheme still starts, and the cluster may be down during the check. */
+    if (args_has(args, ARGS_DRY_RUN) && cli->nodes.protects_token) {
+        return cli_fail(cli, CLI_USAGE,
+                        "--addr or RAFTKV_ADDR: with a token, an address without a scheme means "
+                        "HTTPS for other machines, so the proxy would lose a cluster without TLS. "
+                        "Write http://HOST:8500 or https://HOST:8500, or set --ca or RAFTKV_CA");
+    }
+    return CLI_DONE;
 }
 
 static ssize_t log_queue_write(void *unused, const char *line, size_t size)
@@ -286,7 +294,8 @@ enum cli_exit cmd_proxy(struct cli *cli, const struct args *args)
     }
     struct loop *loop = rk_heap_zalloc(1, sizeof(*loop));
     result = checks_open(loop, cli, args);
-    if (result != CLI_DONE) {
+    if (result != CLI_DONE || args_has(args, ARGS_DRY_RUN)) {
+        proxy_checks_free(loop->checks);
         rk_heap_free(loop);
         return result;
     }

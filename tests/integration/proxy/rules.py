@@ -384,6 +384,19 @@ def test_members_are_learned_from_a_node_that_is_not_ready():
         same([seen.node for seen in world.seen], [world.nodes[1]])
 
 
+def test_dry_run_only_checks_the_settings():
+    with World(1) as world:
+        node, token = world.nodes[0].address, "--default-token-file=" + world.file("token", "secret")
+        for flags, status, text in [
+            (["--addr", node], 0, ""), (["--addr", f"http://{node}", token], 0, ""),
+            (["--addr", f"https://{node}", token, "--node=a", "--local-checks"], 0, ""),
+            (["--addr", node, token], 2, "without a scheme"), (["--addr", node, "--node=a b"], 2, "letters"),
+        ]:
+            ran = subprocess.run([RAFTKV, "--dry-run", "proxy", "--listen", node, *flags],
+                                 capture_output=True, text=True, timeout=60)
+            same((ran.returncode, text in ran.stderr), (status, True), ran.stderr)
+
+
 def test_mistakes_are_named():
     with World(1) as world:
         node = world.nodes[0].address
