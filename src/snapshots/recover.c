@@ -135,7 +135,7 @@ static enum rk_status open_all(struct recovering *recovering, const char *node)
     bool is_new = false;
 
     (void)snprintf(database, sizeof(database), "%s/raft.db", path);
-    /* These checks come before data_dir_open(), which creates the directory. */
+    /* These checks come before the directory is created. */
     if (!files_exists(database) && node == NULL) {
         return complaint_refuse(&recovering->complaint, RK_INVALID,
                                 "not a data directory: raft.db is missing");
@@ -146,7 +146,7 @@ static enum rk_status open_all(struct recovering *recovering, const char *node)
         return complaint_refuse(&recovering->complaint, RK_CONFLICT,
                                 "it has some files of a node, but no raft.db; move them elsewhere");
     }
-    enum rk_status status = data_dir_open(path, &recovering->dir, text, text_size);
+    enum rk_status status = data_dir_open_marked(path, &recovering->dir, text, text_size);
     if (status == RK_OK) {
         const struct log_store_sqlite_options options = {.path = database,
                                                          .node_name = node,
@@ -562,6 +562,9 @@ static enum rk_status directory_fill(struct recovering *recovering, const struct
     if (store->bounds.last.index > 0 || store->snapshots_count > 0 ||
         high_water_mark(recovering->water)->last.index > 0) {
         return origin_check(recovering, rebuild);
+    }
+    if (!data_dir_mark(recovering->dir)) {
+        return complaint_refuse_errno(&recovering->complaint, "cannot create cluster-exists");
     }
     if (keyring_is_change_due() && log_store_set_erasing(recovering->store, true) != RK_OK) {
         return complaint_refuse(&recovering->complaint, RK_IO, "cannot record the encryption key");

@@ -273,12 +273,14 @@ const char *data_dir_lost(const struct data_dir *dir)
 
 /* ---- open and close ---- */
 
-static enum rk_status open_all(const struct complaint *complaint, struct data_dir *dir)
+bool data_dir_mark(struct data_dir *dir)
 {
-    enum rk_status status = open_directory(complaint, dir);
-    if (status == RK_OK) {
-        status = take_lock(complaint, dir);
-    }
+    return files_set_marker(data_dir_path(dir, "cluster-exists"));
+}
+
+static enum rk_status take_over(const struct complaint *complaint, struct data_dir *dir)
+{
+    enum rk_status status = take_lock(complaint, dir);
     if (status == RK_OK) {
         data_access_close_files(dir->fd);
         status = remove_leftovers(complaint, dir);
@@ -290,10 +292,35 @@ static enum rk_status open_all(const struct complaint *complaint, struct data_di
             status = complaint_refuse_errno(complaint, "cannot sync");
         }
     }
+    /* A node would take the directory for an empty one, and delete the snapshots. */
+    if (status == RK_OK && dir->is_new && unlinkat(dir->fd, "snapshots", AT_REMOVEDIR) != 0 &&
+        errno == ENOTEMPTY) {
+        status =
+            complaint_refuse(complaint, RK_INVALID,
+                             "it has snapshots, but no raft.db. Finish copying it, or move its "
+                             "contents elsewhere");
+    }
     if (status == RK_OK && dir->is_new) {
         status = sync_parents(complaint, dir->path);
     }
     return status;
+}
+
+static enum rk_status open_all(const struct complaint *complaint, struct data_dir *dir)
+{
+    const enum rk_status status = open_directory(complaint, dir);
+
+    return status == RK_OK ? take_over(complaint, dir) : status;
+}
+
+static enum rk_status open_marked(const struct complaint *complaint, struct data_dir *dir)
+{
+    const enum rk_status status = open_directory(complaint, dir);
+
+    if (status == RK_OK && faccessat(dir->fd, "raft.db", F_OK, 0) != 0 && !data_dir_mark(dir)) {
+        return complaint_refuse_errno(complaint, "cannot create cluster-exists");
+    }
+    return status == RK_OK ? take_over(complaint, dir) : status;
 }
 
 /* A directory that was copied may have no LOCK: then nobody runs on it. */
@@ -341,6 +368,12 @@ enum rk_status data_dir_open(const char *path, struct data_dir **ret, char *mess
                              size_t message_size)
 {
     return open_by(open_all, path, ret, message, message_size);
+}
+
+enum rk_status data_dir_open_marked(const char *path, struct data_dir **ret, char *message,
+                                    size_t message_size)
+{
+    return open_by(open_marked, path, ret, message, message_size);
 }
 
 enum rk_status data_dir_look(const char *path, struct data_dir **ret, char *message,

@@ -2,7 +2,7 @@
  *
  *    raft.db       SQLite: log, hard state, identity
  *    ballast       reserved space, released to recover from a full disk
- *    cluster-exists  the node learned that its cluster exists before it had a log
+ *    cluster-exists  the directory belongs to an existing cluster, even while it has no log
  *    rebuilt-from  names the backup from which the directory was built
  *    snapshots/    snapshot files
  *    LOCK          flock()ed while a process runs; holds its pid
@@ -29,10 +29,18 @@ RK_MUST_USE enum rk_status data_dir_look(const char *path, struct data_dir **ret
 
 /* Creates the directory and its parents (0700) if needed, restricts access (data_access.h), locks it,
  * removes leftovers, and creates the ballast if there is space. Errors: RK_BUSY (locked by another
- * process), RK_INVALID (not a directory, wrong owner, unsafe permissions), RK_IO, RK_FULL (no space for
+ * process), RK_INVALID (not a directory, wrong owner, unsafe permissions, snapshots without raft.db), RK_IO, RK_FULL (no space for
  * the lock file). `message` then has the reason, and *ret is unchanged. */
 RK_MUST_USE enum rk_status data_dir_open(const char *path, struct data_dir **ret, char *message,
                                          size_t message_size);
+
+/* Like data_dir_open(), for a command that gives the directory its data. A directory without raft.db is marked with
+ * data_dir_mark() before anything else is put into it. */
+RK_MUST_USE enum rk_status data_dir_open_marked(const char *path, struct data_dir **ret,
+                                                char *message, size_t message_size);
+
+/* Creates cluster-exists, so that no node founds a cluster here. Returns false, and sets errno, if that fails. */
+RK_MUST_USE bool data_dir_mark(struct data_dir *dir);
 
 /* Returns the path of `name` in the directory, valid until the next call. */
 const char *data_dir_path(struct data_dir *dir, const char *name);

@@ -245,11 +245,15 @@ def files_of(folder):
                     if path.is_file() and path.name != "ballast")
 
 
+def files_in(folder):
+    return {path.name for path in Path(folder).rglob("*")}
+
+
 def test_members_keep_their_settings_and_join_the_rebuilt_node():
     raftkv("encryption", "init", "keys")
     flags = ["--encryption-key-file", "keys"]
     last_index = backup_make("sealed.rkb", "a secret value", flags)
-    cluster = Cluster("raftkvd", 3, [*flags, "--bootstrap-wait", "all"])
+    cluster = Cluster("raftkvd", 3, flags)
     with contextlib.closing(cluster):
         first, rebuilt, last = cluster.nodes
         check("--encryption-key-file" in recover("sealed.rkb", rebuilt, statuses=(1,)).stderr, "no remedy")
@@ -319,13 +323,17 @@ def test_recover_is_interrupted():
     raftkv("encryption", "init", "new.keys")
     flags = "--encryption-key-file", "new.keys"
     for variables in steps(12):
-        node = Node("raftkvd", ".", 7)
-        node.flags = ["--join", node.peer, *flags]
+        node = Node("raftkvd", ".", 7, [*flags, "--election-timeout=100ms", "--heartbeat-interval=20ms"])
+        if RANDOM.random() < 0.3:  # leaves a database without entries
+            with Node("raftkvd", ".", 7, ["--join", node.peer, *flags]) as waiting:
+                wait_for("the node", lambda: waiting.request("GET", "/healthz").status)
+        before = files_in(node.data_dir)
         first = recover("plain.rkb", node, None, *flags, statuses=(0, -signal.SIGKILL), **variables)
-        if RANDOM.random() < 0.5:
+        if files_in(node.data_dir) - before and (setting("RK_ALL_STEPS", "") or RANDOM.random() < 0.7):
             with node:
                 wait_for("the node", lambda: node.check_alive() or node.request("GET", "/healthz").status)
-                response = node.request("GET", "/v1/kv/kept?raw&stale", timeout=0.5)
+                # The read waits for a leader for longer than the node would take to found a cluster.
+                response = node.request("GET", "/v1/kv/kept?raw")
                 check(is_retryable(response.status) or response.body == b"a plain value", str(first))
         recover("plain.rkb", node, None, *flags)
         check(b"a plain value" not in files_of(node.data_dir), f"plaintext after {first}")

@@ -469,6 +469,16 @@ START_TEST(marker_is_created_durably)
 }
 END_TEST
 
+/* As an interrupted cp or rm leaves it. */
+START_TEST(snapshots_without_a_database_are_no_empty_directory)
+{
+    ck_assert_int_eq(mkdir(path, 0700), 0);
+    ck_assert_int_eq(mkdir(test_dir_path(path, "snapshots"), 0700), 0);
+    ck_assert(_i == 0 || files_set_marker(test_dir_path(path, "snapshots/snap-1.rks")));
+    ck_assert_int_eq(open_path(path), _i == 0 ? RK_OK : RK_INVALID);
+}
+END_TEST
+
 START_TEST(close_takes_null)
 {
     data_dir_close(NULL);
@@ -505,5 +515,6 @@ TEST_SUITE(data_dir)
     tcase_add_test(tcase, replaced_file_is_missed_for_good);
     tcase_add_test(tcase, moved_directory_is_missed);
     tcase_add_test(tcase, marker_is_created_durably);
+    tcase_add_loop_test(tcase, snapshots_without_a_database_are_no_empty_directory, 0, 2);
     tcase_add_test(tcase, close_takes_null);
 }
