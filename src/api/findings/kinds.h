@@ -105,7 +105,9 @@
       "Delete the raftkv-machine policies of former machines, which `raftkv acl policy list` shows. For machines that " \
       "come and go, use one invitation with `raftkv cluster invite --host-prefix`.") \
     X(REMOVALS_SUSPENDED, "removals-suspended", NOTICE, CLUSTER, "Automatic deregistration is suspended", \
-      "Repair the network. If those instances are gone for good, deregister them with `raftkv service deregister`.")
+      "Repair the network. If those instances are gone for good, deregister them with `raftkv service deregister`.") \
+    X(OLD_LEVEL, "old-feature-level", NOTICE, CLUSTER, "The features that are new in this release are off", \
+      "The level rises once every member responds and runs this release without feature-level-max.")
 /* clang-format on */
 
 #endif

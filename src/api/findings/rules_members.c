@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "api/findings/rules.h"
+#include "base/feature_levels.h"
 #include "base/min.h"
 #include "base/net/peer_refusal.h"
 #include "encryption/keyring.h"
@@ -170,6 +171,29 @@ static void check_plaintext(const struct node_view *leader, struct findings *fin
     }
 }
 
+/* Names the first member that keeps the leader from raising the level (node/leader/level_raise.c). */
+static void check_level(const struct node_view *leader, struct findings *findings)
+{
+    const uint32_t level = leader->feature_level;
+
+    for (uint32_t i = 0; level > 0 && level < RK_FEATURE_LEVEL_MAX && i < leader->members_count;
+         i++) {
+        const struct node_view_member *member = &leader->members[i];
+        const bool is_older =
+            member->feature_level > 0 && member->feature_level < RK_FEATURE_LEVEL_MAX;
+        if (is_older || rules_is_unreachable(leader, member)) {
+            findings_add(
+                findings,
+                finding_of(FINDING_OLD_LEVEL, "",
+                           "the cluster stays at feature level %u instead of %u, because %s %s",
+                           level, RK_FEATURE_LEVEL_MAX, member->name,
+                           is_older ? "runs an earlier release or has feature-level-max"
+                                    : "does not respond"));
+            return;
+        }
+    }
+}
+
 void rules_check_members(const struct node_view *leader, struct findings *findings)
 {
     uint64_t explained = 0; /* nobody reaches a member that is down */
@@ -197,6 +221,7 @@ void rules_check_members(const struct node_view *leader, struct findings *findin
     }
     check_plaintext(leader, findings);
     check_tolerance(leader, findings);
+    check_level(leader, findings);
     if (leader->vitals.unreachable_count > 0) {
         findings_add(findings,
                      finding_of(FINDING_REMOVALS_SUSPENDED, "",

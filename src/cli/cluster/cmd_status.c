@@ -200,17 +200,24 @@ static void warnings_show(const struct status *status, struct rk_buf *text, uint
     const struct findings *findings = &status->overview.findings;
     char line[FINDING_LINE_SIZE];
     char warning[FINDING_LINE_SIZE + 16];
-    uint32_t i = 0;
+    bool has_any = false;
 
-    for (; i < findings->count && findings->items[i].severity >= FINDING_WARNING; i++) {
-        FINDING_SET(warning, "warning: %s", finding_line(&findings->items[i], line));
+    for (uint32_t i = 0; i < findings->count; i++) {
+        const struct finding *finding = &findings->items[i];
+        const bool is_warning = finding->severity >= FINDING_WARNING;
+        if (!is_warning && !finding_is(finding, FINDING_OLD_LEVEL)) {
+            continue;
+        }
+        has_any = true;
+        FINDING_SET(warning, "%s: %s", is_warning ? "warning" : "note",
+                    finding_line(finding, line));
         if (text != NULL) {
             output_append_wrapped(text, warning, "", columns);
         } else {
             cli_note(status->cli, "%s", warning);
         }
     }
-    if (i > 0 && text == NULL) {
+    if (has_any && text == NULL) {
         cli_note(status->cli, "`raftkv doctor` shows the remedies");
     }
 }
