@@ -46,6 +46,8 @@ struct node_view_member {
     int64_t clock_offset_ms;         /* how far its clock is ahead; 0: the clocks agree */
     uint64_t findings_summary;       /* see findings_summary(); 0: not reported */
     char failure[NODE_FAILURE_SIZE]; /* why the latest request to it failed, or "" */
+    const char
+        *failure_code; /* static text if that failure keeps it out until it is restarted; or NULL */
 };
 
 enum node_acls {

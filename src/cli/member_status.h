@@ -102,7 +102,6 @@ struct survey {
     uint64_t taken_ms;   /* monotonic time of the survey */
     uint32_t timeout_ms; /* for each round of requests */
     const char *denial;  /* static advice if listing the members was denied, else NULL */
-    bool was_encrypted;  /* set by a caller that saw a member encrypt before a membership change */
 };
 
 /* Takes the first survey. If no node responds, prints an error and returns CLI_REFUSED. */

@@ -61,12 +61,15 @@ struct wire_envelope {
     struct wire_check check;      /* only in heartbeats and their responses */
     struct wire_quota quota;      /* likewise */
     uint64_t wall_ms;   /* the sender's Unix time, in heartbeat responses; 0: not reported */
-    uint8_t encryption; /* likewise, its enum encryption_state */
+    uint8_t encryption; /* likewise and in handshakes, its enum encryption_state */
     uint8_t disk;       /* likewise, its enum wire_disk */
     uint64_t delay_ms;  /* likewise, how long requests wait in its queues */
     uint64_t findings;  /* likewise, its own problems; see findings_summary() */
     uint8_t stall;      /* likewise, its enum wire_stall */
 };
+
+/* Reads only the envelope of any peer message. Returns false if it is invalid. */
+RK_MUST_USE bool wire_decode_envelope(struct rk_bytes body, struct wire_envelope *ret);
 
 /* The log's chain hash at the `previous` entry of an append request. */
 struct wire_append_extra {
@@ -119,6 +122,7 @@ struct wire_identity {
     uint64_t asked_incarnation; /* 0: not seen yet */
     raft_node_id asked_id;      /* 0 if N is not a member */
     bool asked_is_there;        /* the committed configuration has N at the address that N gave */
+    bool asked_needs_key;       /* the leader admits N only if it encrypts its files */
     bool asked_answers;         /* N answered the responder's latest check of that address */
     uint64_t asked_process;     /* with asked_answers: the process that answered */
     uint64_t asked_checks;      /* how many such checks the responder has finished */

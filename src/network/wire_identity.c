@@ -28,6 +28,12 @@ void wire_encode_identity(const struct wire_identity *identity, struct rk_buf *b
     if (identity->knows_cluster) {
         wire_put_number(&json, "knows_cluster", 1);
     }
+    if (identity->envelope.encryption > 0) {
+        wire_put_number(&json, "encryption", identity->envelope.encryption);
+    }
+    if (identity->asked_needs_key) {
+        wire_put_number(&json, "asked_needs_key", 1);
+    }
     if (identity->asked_checks > 0) {
         wire_put_number(&json, "asked_checks", identity->asked_checks);
     }
@@ -67,6 +73,8 @@ enum rk_status wire_decode_identity(struct rk_bytes body, struct wire_identity *
     ret->asked_is_there = WIRE_OPTIONAL(&line, "asked_is_there", 1) == 1;
     ret->cluster_level = (uint32_t)WIRE_OPTIONAL(&line, "cluster_level", UINT32_MAX);
     ret->knows_cluster = WIRE_OPTIONAL(&line, "knows_cluster", 1) == 1;
+    ret->envelope.encryption = (uint8_t)WIRE_OPTIONAL(&line, "encryption", UINT8_MAX);
+    ret->asked_needs_key = WIRE_OPTIONAL(&line, "asked_needs_key", 1) == 1;
     ret->asked_checks = WIRE_OPTIONAL(&line, "asked_checks", WIRE_NUMBER_MAX);
     ret->asked_answers = WIRE_OPTIONAL(&line, "asked_answers", 1) == 1;
     ret->asked_process = ret->asked_answers ? WIRE_NUMBER(&line, "asked_process") : 0;

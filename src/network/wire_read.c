@@ -337,6 +337,14 @@ void wire_line_open(struct wire_line *line, struct rk_bytes body, struct wire_en
     envelope->process = WIRE_OPTIONAL(line, "process", WIRE_NUMBER_MAX);
 }
 
+bool wire_decode_envelope(struct rk_bytes body, struct wire_envelope *ret)
+{
+    struct wire_line line;
+
+    wire_line_open(&line, body, ret);
+    return line.reason == NULL;
+}
+
 void wire_line_refuse(struct wire_line *line, const char *reason)
 {
     if (line->reason == NULL) {

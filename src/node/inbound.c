@@ -19,20 +19,14 @@ static void refuse_client(struct node *node, struct http_exchange *exchange, uin
     transport_refuse(&node->transport, exchange, http_status, reason);
 }
 
-static void dispatch(struct node *node, struct http_exchange *exchange,
-                     const struct http_request *request)
+static void route(struct node *node, struct http_exchange *exchange,
+                  const struct http_request *request)
 {
     const char *path = request->target;
 
-    if (strncmp(path, "/raft/", strlen("/raft/")) != 0) {
-        refuse_client(node, exchange, request->method == HTTP_POST ? 404 : 405);
-    } else if (request->method != HTTP_POST) {
-        transport_refuse(&node->transport, exchange, 405, "the peer port accepts only POST");
-    } else if (http_request_is_from_browser(request)) {
-        transport_refuse(&node->transport, exchange, 403,
-                         "the peer port does not accept requests from browsers");
-    } else if (strcmp(path, "/raft/vote") == 0 || strcmp(path, "/raft/append") == 0 ||
-               strcmp(path, "/raft/timeout-now") == 0) {
+    bootstrap_note_request(&node->bootstrap, request->body);
+    if (strcmp(path, "/raft/vote") == 0 || strcmp(path, "/raft/append") == 0 ||
+        strcmp(path, "/raft/timeout-now") == 0) {
         receiver_request(&node->receiver, exchange);
     } else if (strcmp(path, "/raft/monitor") == 0) {
         monitor_request(&node->monitor, exchange);
@@ -48,6 +42,21 @@ static void dispatch(struct node *node, struct http_exchange *exchange,
         handshake_request(&node->bootstrap, exchange, request->body);
     } else {
         transport_refuse(&node->transport, exchange, 404, "no such peer endpoint");
+    }
+}
+
+static void dispatch(struct node *node, struct http_exchange *exchange,
+                     const struct http_request *request)
+{
+    if (strncmp(request->target, "/raft/", strlen("/raft/")) != 0) {
+        refuse_client(node, exchange, request->method == HTTP_POST ? 404 : 405);
+    } else if (request->method != HTTP_POST) {
+        transport_refuse(&node->transport, exchange, 405, "the peer port accepts only POST");
+    } else if (http_request_is_from_browser(request)) {
+        transport_refuse(&node->transport, exchange, 403,
+                         "the peer port does not accept requests from browsers");
+    } else {
+        route(node, exchange, request);
     }
 }
 

@@ -263,6 +263,9 @@ static void member_render(struct rk_json *json, const struct node_view_member *m
     if (member->failure[0] != '\0') {
         rk_json_member_text(json, "failure", member->failure);
     }
+    if (member->failure_code != NULL) {
+        rk_json_member_text(json, "failure_code", member->failure_code);
+    }
     if (node->is_changing) {
         rk_json_member_bool(json, "changing", true);
     }

@@ -9,9 +9,12 @@
 
 #define PEER_PHRASE_REFUSES         "it refuses: "
 #define PEER_PHRASE_OTHER_CLUSTER   "another cluster"
-#define PEER_PHRASE_TOO_OLD         "it is too old"
 #define PEER_PHRASE_NOT_MEMBER      "not a member"
 #define PEER_PHRASE_TIMEOUT_DIFFERS "election-timeout differs"
+
+#define PEER_NEEDS_KEY                                                             \
+    "it would store in plaintext what all members encrypt. Restart it with their " \
+    "encryption-key-file and encryption-mode"
 
 enum peer_refusal {
     PEER_REFUSAL_NONE, /* the peer did not respond, or there was no failure */
@@ -27,10 +30,8 @@ static inline enum peer_refusal peer_refusal_of(const char *failure)
     return strstr(failure, PEER_PHRASE_OTHER_CLUSTER) != NULL     ? PEER_REFUSAL_OTHER_CLUSTER
            : strstr(failure, PEER_PHRASE_NOT_MEMBER) != NULL      ? PEER_REFUSAL_NOT_MEMBER
            : strstr(failure, PEER_PHRASE_TIMEOUT_DIFFERS) != NULL ? PEER_REFUSAL_TIMEOUT_DIFFERS
-           : strstr(failure, PEER_PHRASE_REFUSES) != NULL ||
-                   strstr(failure, PEER_PHRASE_TOO_OLD) != NULL
-               ? PEER_REFUSAL_OTHER
-               : PEER_REFUSAL_NONE;
+           : strstr(failure, PEER_PHRASE_REFUSES) != NULL         ? PEER_REFUSAL_OTHER
+                                                                  : PEER_REFUSAL_NONE;
 }
 
 #endif

@@ -26,48 +26,26 @@ enum {
 };
 
 /* Warns about the members in the response of `listing`. `newcomer` is a member's ID, or 0. */
-static void exposure_report(const struct call *listing, uint64_t newcomer, bool was_encrypted)
+static void exposure_report(const struct call *listing, uint64_t newcomer)
 {
     static struct survey survey;
 
     if (survey_begin_from(listing->cli, &listing->response, &survey)) {
-        survey.was_encrypted = was_encrypted;
         exposure_warn(listing->cli, &survey, newcomer);
     }
 }
 
-/* Lists the members only for warnings, so it gives up early and prints no error. */
-static bool listing_fetch(const struct cli *cli, struct call *ret)
-{
-    *ret = call_begin(cli, "GET", "/v1/cluster/members?consistent", NULL);
-    client_set_deadline(rk_monotonic_ms() + ANSWER_MIN_MS);
-    const bool is_listed = call_send(ret);
-    client_clear_deadline();
-    return is_listed;
-}
-
-static bool any_member_encrypts(const struct cli *cli)
-{
-    struct call call;
-    const json_t *members = listing_fetch(cli, &call) ? call_json(&call) : NULL;
-    bool is_found = false;
-
-    for (size_t i = 0; i < json_array_size(members) && !is_found; i++) {
-        const char *state =
-            json_string_value(json_object_get(json_array_get(members, i), "encryption"));
-        is_found = state != NULL && strcmp(state, "off") != 0;
-    }
-    call_done(&call);
-    return is_found;
-}
-
-/* For a change that does not wait for its member. The change has succeeded even if the listing fails. */
+/* For a change that does not wait for its member. The change has succeeded even if the listing fails, so this gives up early
+ * and prints no error. */
 static void exposure_check(const struct cli *cli, uint64_t newcomer)
 {
-    struct call call;
+    struct call call = call_begin(cli, "GET", "/v1/cluster/members?consistent", NULL);
 
-    if (listing_fetch(cli, &call)) {
-        exposure_report(&call, newcomer, false);
+    client_set_deadline(rk_monotonic_ms() + ANSWER_MIN_MS);
+    const bool is_listed = call_send(&call);
+    client_clear_deadline();
+    if (is_listed) {
+        exposure_report(&call, newcomer);
     }
     call_done(&call);
 }
@@ -122,7 +100,7 @@ enum cli_exit cmd_member_list(struct cli *cli, const struct args *args)
     call.response.outcome = CLIENT_OUTCOME_NONE; /* no write was asked for */
     const json_t *members = call_json(&call);
     if (json_array_size(members) > 0) {
-        exposure_report(&call, 0, false);
+        exposure_report(&call, 0);
     }
     return call_end(&call,
                     json_is_array(members) ? call_print(&call, table_print) : call_refused(&call));
@@ -134,7 +112,6 @@ struct watch {
     const struct cli *cli;
     const char *what; /* the command */
     bool is_quiet;
-    bool was_encrypted;   /* a replacement can remove the only member that encrypts */
     uint64_t deadline_ms; /* monotonic */
     uint64_t timeout_ms;
     uint64_t id; /* of the newcomer: in a replacement two members may have one name */
@@ -233,6 +210,15 @@ static enum standing learner_note(struct watch *watch, const json_t *member)
 {
     char progress[NOTE_SIZE];
 
+    if (json_object_get(member, "failure_code") != NULL) {
+        reply_take_text(member, "failure", progress, sizeof(progress));
+        progress_end(&watch->progress);
+        cli_note(watch->cli,
+                 "%s cannot join: %s. It then joins by itself; to give up, run `raftkv member "
+                 "remove %llu`",
+                 watch->name, progress, (unsigned long long)watch->id);
+        return STANDING_DENIED;
+    }
     reply_take_text(member, "progress", progress, sizeof(progress));
     if (!json_is_true(json_object_get(member, "seen"))) {
         newcomer_describe(watch, member, progress);
@@ -284,7 +270,7 @@ static enum standing watch_look(struct watch *watch)
         json_is_array(members) ? watch_judge(watch, members) : watch_refused(watch, &call.response);
     if (standing == STANDING_VOTES) {
         progress_end(&watch->progress);
-        exposure_report(&call, watch->id, watch->was_encrypted);
+        exposure_report(&call, watch->id);
     }
     call_done(&call);
     return standing;
@@ -337,7 +323,7 @@ static enum cli_exit newcomer_take(struct watch *watch, const json_t *answer)
 }
 
 /* Sends the change and, without --learner, waits until the new member votes. */
-static enum cli_exit newcomer_run(struct call call, const struct args *args, bool replaces)
+static enum cli_exit newcomer_run(struct call call, const struct args *args)
 {
     const struct cli *cli = call.cli;
     const uint64_t timeout_ms = args->timeout_ms;
@@ -347,7 +333,6 @@ static enum cli_exit newcomer_run(struct call call, const struct args *args, boo
                           .timeout_ms = timeout_ms,
                           .deadline_ms = rk_monotonic_ms() + timeout_ms};
 
-    watch.was_encrypted = replaces && any_member_encrypts(cli);
     request_limit(&watch);
     enum cli_exit result = call_require(&call);
     client_clear_deadline();
@@ -368,7 +353,6 @@ struct change {
     const char *fields[4][2]; /* names and values of the body, up to the first NULL name */
     bool has_learner_field;
     bool adds_member;
-    bool replaces;
 };
 
 static void body_write(const struct args *args, const struct change *change, struct rk_buf *body)
@@ -406,8 +390,7 @@ static enum cli_exit change_run(struct call call, const struct args *args,
                 has_empty ? "empty" : "too long");
         call_done(&call);
     } else {
-        result =
-            change->adds_member ? newcomer_run(call, args, change->replaces) : call_run(call, NULL);
+        result = change->adds_member ? newcomer_run(call, args) : call_run(call, NULL);
     }
     rk_buf_done(&body);
     return result;
@@ -428,7 +411,6 @@ enum cli_exit cmd_member_replace(struct cli *cli, const struct args *args)
     const struct change change = {.fields = {{"old", args->words[2]},
                                              {"name", args->words[3]},
                                              {"peer_address", args->words[4]}},
-                                  .replaces = true,
                                   .adds_member = true};
 
     return change_run(call_begin(cli, "POST", "/v1/cluster/members/replace", NULL), args, &change);

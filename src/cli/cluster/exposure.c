@@ -44,11 +44,6 @@ static void encryption_find(const struct survey *survey, const char *name,
     rules_check_key_file(name, survey_key_is_missing(own), own->is_file_world_readable, findings);
     if (own->key == 0 && any_encrypts(survey)) {
         findings_add(findings, plaintext);
-    } else if (own->key == 0 && survey->was_encrypted) {
-        FINDING_SET(plaintext.problem, "%s stores in plaintext what the replaced member encrypted",
-                    name);
-        FINDING_SET(plaintext.remedy, "Restart it with encryption-key-file.");
-        findings_add(findings, plaintext);
     }
 }
 
@@ -96,18 +91,6 @@ void exposure_find(const struct survey *survey, const struct survey_row *row,
     }
 }
 
-/* Returns what a new member that did not respond must do to match the others, and is not known to do, or NULL. */
-static const char *expectation(const struct survey *survey, const struct survey_row *row)
-{
-    const bool must_encrypt =
-        row->listed_encryption[0] == '\0' && (any_encrypts(survey) || survey->was_encrypted);
-
-    if (strictest(survey) == SURVEY_ACL_OFF) {
-        return must_encrypt ? "encrypts its files" : NULL;
-    }
-    return must_encrypt ? "enforces tokens and encrypts its files" : "enforces tokens";
-}
-
 void exposure_warn(const struct cli *cli, const struct survey *survey, uint64_t newcomer)
 {
     static struct findings found;
@@ -121,10 +104,11 @@ void exposure_warn(const struct cli *cli, const struct survey *survey, uint64_t 
             cli_note(cli, "warning: %s %s", finding_line(&found.items[j], line),
                      found.items[j].remedy);
         }
-        const char *expected = newcomer != 0 ? expectation(survey, row) : NULL;
-        if (expected != NULL && row->id == newcomer && row->why[0] != '\0') {
-            cli_note(cli, "warning: cannot check whether %s %s (%s); see `raftkv status`",
-                     row->name, expected, row->why);
+        if (newcomer != 0 && row->id == newcomer && row->why[0] != '\0' &&
+            strictest(survey) != SURVEY_ACL_OFF) {
+            cli_note(cli,
+                     "warning: cannot check whether %s enforces tokens (%s); see `raftkv status`",
+                     row->name, row->why);
         }
     }
 }

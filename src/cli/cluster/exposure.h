@@ -14,7 +14,7 @@ void exposure_find(const struct survey *survey, const struct survey_row *row,
                    struct findings *findings);
 
 /* Prints a warning on cli->err for each weakness of each member. If
- * ACLs or encryption are in use, also warns if the member with the ID `newcomer` (0 for none) did not respond. */
+ * ACLs are in use, also warns if the member with the ID `newcomer` (0 for none) did not respond. */
 void exposure_warn(const struct cli *cli, const struct survey *survey, uint64_t newcomer);
 
 #endif

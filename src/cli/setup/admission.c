@@ -150,8 +150,13 @@ static enum step progress_judge(struct admission *admission, const json_t *membe
     char detail[DETAIL_SIZE];
 
     reply_take_text(member, "progress", detail, sizeof(detail));
-    if (reply_is_true(member, "wants_vote") && reply_take_number(member, "match_index") == 0 &&
-        reply_take_number(member, "snapshot_size") == 0) {
+    if (json_object_get(member, "failure_code") != NULL) {
+        reply_take_text(member, "failure", detail, sizeof(detail));
+        (void)snprintf(admission->reason, REASON_SIZE, "the cluster to accept %s: %s",
+                       admission->name, detail);
+    } else if (reply_is_true(member, "wants_vote") &&
+               reply_take_number(member, "match_index") == 0 &&
+               reply_take_number(member, "snapshot_size") == 0) {
         (void)snprintf(admission->reason, REASON_SIZE,
                        "the leader to reach %s, and this node to reach %s; check the firewalls of "
                        "both machines",

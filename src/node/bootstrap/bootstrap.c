@@ -72,13 +72,19 @@ void bootstrap_refuse_moved(struct bootstrap *bootstrap, const struct member *se
     identity_refuse(bootstrap->identity, bootstrap->context, reason);
 }
 
+static bool is_unaware(const struct node_context *context)
+{
+    return !context->knows_cluster && context->membership.members_count == 0;
+}
+
 /* This syncs on the node thread, but only once in the life of a data directory. */
-void bootstrap_note_cluster(struct bootstrap *bootstrap, const struct wire_identity *sender)
+void bootstrap_note_cluster(struct bootstrap *bootstrap, const struct wire_envelope *sender,
+                            bool is_reported)
 {
     struct node_context *context = bootstrap->context;
 
-    if (context->knows_cluster || context->membership.members_count > 0 ||
-        !(sender->knows_cluster || cluster_id_is_set(join_cluster_of(sender)))) {
+    if (!is_unaware(context) ||
+        !(is_reported || sender->cluster_high != 0 || sender->cluster_low != 0)) {
         return;
     }
     if (bootstrap->marker_path != NULL && !files_set_marker(bootstrap->marker_path)) {
@@ -86,6 +92,19 @@ void bootstrap_note_cluster(struct bootstrap *bootstrap, const struct wire_ident
     }
     context->knows_cluster = true;
     context->is_status_stale = true;
+    rk_log(RK_LOG_INFO, "identity", "cluster_exists",
+           RK_TEXT("meaning",
+                   "this node has no data, and waits to join instead of founding a cluster"),
+           RK_END);
+}
+
+void bootstrap_note_request(struct bootstrap *bootstrap, struct rk_bytes body)
+{
+    struct wire_envelope sender;
+
+    if (is_unaware(bootstrap->context) && wire_decode_envelope(body, &sender)) {
+        bootstrap_note_cluster(bootstrap, &sender, false);
+    }
 }
 
 enum rk_status bootstrap_start(struct bootstrap *bootstrap, const char **reason)

@@ -54,9 +54,13 @@ void bootstrap_keep(struct bootstrap *bootstrap, const struct raft_restored *res
 /* Enters STANDING_REFUSED, because the cluster knows `self` at another peer address. */
 void bootstrap_refuse_moved(struct bootstrap *bootstrap, const struct member *self);
 
-/* Call this for a handshake from a node that this node is configured to contact, or that knows it as a member. If the sender's cluster exists and this
- * node has no log yet, it records that durably. */
-void bootstrap_note_cluster(struct bootstrap *bootstrap, const struct wire_identity *sender);
+/* If this node has no log yet and the sender belongs to a cluster, records durably that the cluster exists. `is_reported`: the
+ * sender is a node that this one is configured to contact, and has heard of the cluster. */
+void bootstrap_note_cluster(struct bootstrap *bootstrap, const struct wire_envelope *sender,
+                            bool is_reported);
+
+/* Call this for every request on the peer port. Even one that is refused shows that a cluster expects a member here. */
+void bootstrap_note_request(struct bootstrap *bootstrap, struct rk_bytes body);
 
 /* Starts the next round of handshakes without waiting for the responses to the current one. */
 static inline void bootstrap_end_round(struct bootstrap *bootstrap)

@@ -51,10 +51,24 @@ static void send_if_due(struct bootstrap *bootstrap, struct occupant *occupant, 
     occupant->is_check_in_flight = handshake_post(bootstrap, &sent, address, &request);
 }
 
+/* While no leader is heard, nothing else may reach a member that has lost its data before it founds a cluster (forming.h). */
+static uint64_t round_due_ms(const struct bootstrap *bootstrap)
+{
+    const struct node_context *context = bootstrap->context;
+    const uint64_t timeout_ms = context->options->election_timeout_ms;
+    const uint64_t usual_ms = bootstrap->copy_check_due_ms;
+
+    if (context_is_leader(context) || timeout_ms >= COPY_CHECK_INTERVAL_MS) {
+        return usual_ms;
+    }
+    const uint64_t last_ms = usual_ms - rk_min_u64(usual_ms, COPY_CHECK_INTERVAL_MS);
+    return rk_min_u64(usual_ms, rk_max_u64(last_ms, context->view.leader_contact_ms) + timeout_ms);
+}
+
 void copy_check_turn(struct bootstrap *bootstrap)
 {
     struct node_context *context = bootstrap->context;
-    const bool is_round_due = context->now_ms >= bootstrap->copy_check_due_ms;
+    const bool is_round_due = context->now_ms >= round_due_ms(bootstrap);
 
     if (!is_checking(context)) {
         context->awaits_copy_check = false;
@@ -82,8 +96,7 @@ uint64_t copy_check_deadline_ms(const struct bootstrap *bootstrap)
     if (!is_checking(bootstrap->context)) {
         return UINT64_MAX;
     }
-    uint64_t deadline_ms =
-        rk_min_u64(bootstrap->copy_check_due_ms, due_ms(&bootstrap->own_address));
+    uint64_t deadline_ms = rk_min_u64(round_due_ms(bootstrap), due_ms(&bootstrap->own_address));
     for (uint32_t i = 0; i < bootstrap->peers->count; i++) {
         deadline_ms = rk_min_u64(deadline_ms, due_ms(&bootstrap->peers->items[i].occupant));
     }
@@ -192,6 +205,7 @@ void copy_check_response(struct bootstrap *bootstrap, const struct outgoing *out
         occupant_checked(&peer->occupant, has_answered, response.envelope.process);
         if (has_answered) {
             peer_level_note(context, peer, &response.envelope);
+            peer_note_encryption(peer, &response.envelope);
         }
         peer->occupant.report =
             has_answered ? report_of(context, &peer->occupant, &response) : OCCUPANT_FINDS_NONE;

@@ -2,18 +2,31 @@
 
 #include <string.h>
 
-/* Waiting briefly for the remaining nodes pays off: a node whose incarnation is in the first configuration
- * does not have to be recorded later. With bootstrap-wait = all, that time also lets members that were added
- * after the bootstrap make contact. */
+#include "base/min.h"
+
+enum { LOOPBACK_LISTEN_MS = 1200 };
+
+/* A leader sends heartbeats, and the other members check each address once in every election timeout while they lack a leader,
+ * and at least once a second (copy_check.h). The second timeout lets a request that was sent too early fail, and a new
+ * connection be set up. Neither takes time on loopback. */
+uint64_t forming_listen_ms(const struct options *options)
+{
+    const uint64_t listen_ms = options->dev ? 0 : 2 * (uint64_t)options->election_timeout_ms;
+
+    return options_is_on_loopback(options->peer_advertise)
+               ? rk_min_u64(listen_ms, LOOPBACK_LISTEN_MS)
+               : listen_ms;
+}
+
+/* A majority first waits briefly for the rest: a node whose incarnation is in the first configuration does not have to be
+ * recorded later. */
 static bool has_enough_nodes(const struct forming_round *round, const struct options *options)
 {
     const uint32_t new_nodes = round->new_nodes + 1; /* including this node */
-    const bool has_all = new_nodes == options->initial_cluster_count;
 
-    if (options->bootstrap_waits_for_all) {
-        return has_all && round->is_late;
-    }
-    return has_all || (new_nodes > options->initial_cluster_count / 2 && round->is_late);
+    return round->has_listened && (new_nodes == options->initial_cluster_count ||
+                                   (!options->bootstrap_waits_for_all && round->is_late &&
+                                    new_nodes > options->initial_cluster_count / 2));
 }
 
 bool forming_may_begin(const struct forming_round *round, const struct node_context *context,

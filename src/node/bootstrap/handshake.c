@@ -5,6 +5,7 @@
 #include "base/assert.h"
 #include "base/log.h"
 #include "base/net/http_status.h"
+#include "encryption/keyring.h"
 #include "node/bootstrap/forming.h"
 #include "node/bootstrap/join.h"
 #include "node/bootstrap/record_member.h"
@@ -13,6 +14,7 @@
 #include "node/common/identity.h"
 #include "node/consensus/consensus.h"
 #include "node/peer/formation.h"
+#include "node/peer/member_health.h"
 #include "node/peer/peer_reports.h"
 #include "node/peer/peers.h"
 #include "node/peer/transport.h"
@@ -38,6 +40,7 @@ void handshake_fill(const struct bootstrap *bootstrap, struct wire_identity *ide
         .term = context->view.hard_state.term,
         .leader = context->view.leader,
     };
+    identity->envelope.encryption = (uint8_t)keyring_state();
     memcpy(identity->node_name, options->node_id, sizeof(identity->node_name));
     memcpy(identity->peer_address, options->peer_advertise, sizeof(identity->peer_address));
     memcpy(identity->client_address, options->client_advertise, sizeof(identity->client_address));
@@ -100,12 +103,10 @@ static void send_round(struct bootstrap *bootstrap)
 {
     const uint64_t now_ms = bootstrap->context->now_ms;
 
-    if (bootstrap->round.number == 0) {
-        bootstrap->first_round_ms = now_ms;
-    }
     bootstrap->round = (struct forming_round){
         .number = bootstrap->round.number + 1,
         .is_late = now_ms - bootstrap->first_round_ms >= FORMING_GRACE_MS,
+        .has_listened = bootstrap->round.has_listened,
     };
     for (uint32_t i = 0; i < bootstrap->peers->count; i++) {
         struct peer *peer = &bootstrap->peers->items[i];
@@ -149,6 +150,11 @@ void handshake_turn(struct bootstrap *bootstrap)
     if (is_settled) {
         peers_update(bootstrap->peers, context); /* drops a leader address that peers reported */
     }
+    if (bootstrap->round.number == 0) {
+        bootstrap->first_round_ms = context->now_ms;
+    }
+    bootstrap->round.has_listened =
+        context->now_ms - bootstrap->first_round_ms >= forming_listen_ms(context->options);
     if (forming_may_begin(&bootstrap->round, context, bootstrap_lacks_entries(bootstrap))) {
         begin_forming(bootstrap);
     }
@@ -233,6 +239,8 @@ static void fill_response(const struct bootstrap *bootstrap, const struct wire_i
         response->asked_is_member = true;
         response->asked_incarnation = member->incarnation;
         response->asked_id = member->id;
+        response->asked_needs_key =
+            member_needs_key(bootstrap->context, bootstrap->peers, member->id);
         response->asked_is_there = bootstrap->context->view.is_config_committed &&
                                    strcmp(member->peer_address, request->peer_address) == 0;
     }
@@ -245,17 +253,13 @@ static void fill_response(const struct bootstrap *bootstrap, const struct wire_i
 static void consider_requester(struct bootstrap *bootstrap, const struct wire_identity *request,
                                struct wire_identity *response)
 {
-    /* A member that was added later is not in initial-cluster, but it knows the ID that this node derives from it. */
-    if (request->envelope.to == bootstrap->context->id) {
-        bootstrap_note_cluster(bootstrap, request);
-    }
     for (uint32_t i = 0; i < bootstrap->peers->count; i++) {
         struct peer *peer = &bootstrap->peers->items[i];
         if (strcmp(peer->name, request->node_name) != 0 ||
             strcmp(peer->address, request->peer_address) != 0) {
             continue;
         }
-        bootstrap_note_cluster(bootstrap, request);
+        bootstrap_note_cluster(bootstrap, &request->envelope, request->knows_cluster);
         if (peer->incarnation == request->envelope.from_incarnation) {
             (void)occupant_recognizes(&peer->occupant, request->envelope.process);
             response->asked_answers = peer->occupant.is_answering;

@@ -3,7 +3,9 @@
 #include <string.h>
 
 #include "base/log.h"
+#include "encryption/keyring.h"
 #include "node/common/context.h"
+#include "node/peer/member_health.h"
 #include "node/peer/peer_level.h"
 #include "node/peer/peers.h"
 
@@ -28,16 +30,21 @@ static bool is_sent_by(const struct member *member, const struct wire_identity *
            strcmp(member->peer_address, sender->peer_address) == 0;
 }
 
-/* A node that is too old repeats its handshake, and is accepted once it is upgraded. */
+/* A node that is too old or lacks an encryption key repeats its handshake, and is accepted once that is corrected. */
 static bool may_join(const struct proposals *proposals, const struct member *member,
                      const struct wire_identity *sender)
 {
     struct peer *peer = peers_find(proposals->peers, member->id);
 
-    if (peer != NULL && strcmp(member->peer_address, sender->peer_address) == 0) {
-        peer_level_note(proposals->context, peer, &sender->envelope);
+    if (peer == NULL || strcmp(member->peer_address, sender->peer_address) != 0) {
+        return false;
     }
-    return peer_level_refusal(proposals->context, &sender->envelope) == NULL;
+    peer_level_note(proposals->context, peer, &sender->envelope);
+    peer_note_encryption(peer, &sender->envelope);
+    proposals->context->is_status_stale = true;
+    return peer_level_refusal(proposals->context, &sender->envelope) == NULL &&
+           (peer->encryption > ENCRYPTION_OFF ||
+            !member_needs_key(proposals->context, proposals->peers, peer->id));
 }
 
 /* A copy of a member may have another client address, which must not replace the real one. */

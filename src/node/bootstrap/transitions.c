@@ -1,6 +1,8 @@
 #include "node/bootstrap/transitions.h"
 
 #include "base/log.h"
+#include "base/net/peer_refusal.h"
+#include "encryption/keyring.h"
 #include "node/bootstrap/forming.h"
 #include "node/bootstrap/join.h"
 #include "node/bootstrap/record_member.h"
@@ -39,7 +41,7 @@ static void check_removal(struct bootstrap *bootstrap, const struct wire_identit
     }
     bootstrap->context->standing = standing;
     if (standing == STANDING_REMOVED) {
-        rk_log(RK_LOG_ERROR, "identity", "removed", RK_U64("id", bootstrap->context->id),
+        rk_log(RK_LOG_WARN, "identity", "removed", RK_U64("id", bootstrap->context->id),
                RK_U64("config_index", bootstrap->context->membership_index), RK_END);
     } else {
         bootstrap->identity->seen_cluster = join_cluster_of(response);
@@ -189,13 +191,26 @@ static void handle_while_leaderless(struct bootstrap *bootstrap, const struct pe
     }
 }
 
+static void check_key(struct node_context *context, const struct wire_identity *response)
+{
+    const bool lacks_key = response->asked_needs_key && keyring_state() == ENCRYPTION_OFF;
+
+    if (lacks_key && !context->lacks_key) {
+        rk_log(RK_LOG_ERROR, "identity", "encryption_key_needed", RK_TEXT("reason", PEER_NEEDS_KEY),
+               RK_END);
+    }
+    context->is_status_stale |= lacks_key != context->lacks_key;
+    context->lacks_key = lacks_key;
+}
+
 void transitions_follow(struct bootstrap *bootstrap, struct peer *peer,
                         const struct wire_identity *response)
 {
     bootstrap->round.responses++;
-    bootstrap_note_cluster(bootstrap, response);
+    bootstrap_note_cluster(bootstrap, &response->envelope, response->knows_cluster);
     if (peers_is_leader(response)) {
         bootstrap->peers->claimed_leader = peer->id;
+        check_key(bootstrap->context, response);
     }
     if (response->envelope.election_timeout_ms !=
         bootstrap->context->options->election_timeout_ms) {

@@ -55,6 +55,7 @@ struct node_context {
     enum standing standing;
     bool is_firm;       /* the cluster ID is committed and can no longer change */
     bool knows_cluster; /* it learned that its cluster exists while it had no log; see forming.h */
+    bool lacks_key;     /* the leader last reported that this node cannot join without encrypting */
     raft_index disputed_commit; /* the commit index when a leader last contradicted it, or 0 */
     bool is_copy;           /* another process answers at this member's address; see copy_check.h */
     bool awaits_copy_check; /* this process does not know yet whether it is a copy */

@@ -33,7 +33,8 @@ void identity_set_state(const struct node_identity *identity, struct node_contex
 {
     context->standing = standing;
     context->is_status_stale = true;
-    rk_log(standing == STANDING_REFUSED ? RK_LOG_ERROR : RK_LOG_INFO, "identity", event,
+    /* A node that is being added, replaced or moved is refused until the operator's command has run. */
+    rk_log(standing == STANDING_REFUSED ? RK_LOG_WARN : RK_LOG_INFO, "identity", event,
            RK_TEXT("reason", standing == STANDING_REFUSED ? identity->refused_reason : ""), RK_END);
 }
 

@@ -225,8 +225,11 @@ static bool step_response(struct receiver *receiver, struct peer *peer,
         peer_failed(peer, context->now_ms, receiver->consensus->prng, reason);
         return false;
     }
-    if (transport_message_refusal(transport, decoded) != NULL ||
-        decoded->message.from != peer->id) {
+    if (decoded->message.from != peer->id) {
+        return false;
+    }
+    peer_note_encryption(peer, &decoded->envelope); /* also of a member that is not recorded yet */
+    if (transport_message_refusal(transport, decoded) != NULL) {
         return false;
     }
     peer_answered(peer, context->now_ms);
@@ -237,7 +240,6 @@ static bool step_response(struct receiver *receiver, struct peer *peer,
         peer->max_state_size = decoded->envelope.quota.limit;
         member_clocks_on_response(transport->peers, context, peer, outgoing->posted_ms,
                                   decoded->envelope.wall_ms);
-        peer->encryption = decoded->envelope.encryption;
         peer->disk = decoded->envelope.disk;
         peer->disk_reported_ms = context->now_ms;
         peer->findings = decoded->envelope.findings;

@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "base/clock.h"
+#include "encryption/keyring.h"
 #include "node/peer/peer_reports.h"
 #include "node/peer/peers.h"
 #include "raft/quorum.h"
@@ -24,6 +25,21 @@ bool member_is_reachable(const struct node_context *context, raft_node_id id)
 
     return context_is_leader(context) &&
            (id == context->id || is_responding(context, id, &progress));
+}
+
+bool member_needs_key(const struct node_context *context, const struct node_peers *peers,
+                      raft_node_id id)
+{
+    const struct peer *newcomer = peers_find(peers, id);
+    bool is_needed = newcomer != NULL && newcomer->incarnation == 0 && context_is_leader(context) &&
+                     keyring_state() != ENCRYPTION_OFF;
+
+    for (uint32_t i = 0; is_needed && i < peers->count; i++) {
+        const struct peer *peer = &peers->items[i];
+        is_needed = peer->incarnation == 0 || peer->encryption != ENCRYPTION_OFF ||
+                    !member_is_reachable(context, peer->id);
+    }
+    return is_needed;
 }
 
 /* -- catch-up -- */

@@ -33,6 +33,10 @@ void member_facts_make(const struct node_context *context, const struct node_pee
                        struct member_facts *ret);
 /* Whether this node is the leader, and `id` is this node or responded within an election timeout. */
 bool member_is_reachable(const struct node_context *context, raft_node_id id);
+/* Whether this node leads, the member `id` has yet to be recorded, and all others encrypt their files. Such a member is sent no
+ * data, and is recorded only if it encrypts too. A member that does not respond counts as encrypting. */
+bool member_needs_key(const struct node_context *context, const struct node_peers *peers,
+                      raft_node_id id);
 /* How many more voters may fail without loss of quorum; 0 if this node is not the leader. */
 uint32_t member_failure_tolerance(const struct node_context *context,
                                   const struct node_peers *peers);

@@ -5,7 +5,6 @@
 #include "base/feature_levels.h"
 #include "base/log.h"
 #include "base/min.h"
-#include "base/net/peer_refusal.h"
 #include "statemachine/sm.h"
 
 void peer_level_note(struct node_context *context, struct peer *peer,
@@ -45,8 +44,7 @@ void peer_level_explain(const struct node_context *context, const struct peer *p
                         size_t size)
 {
     (void)snprintf(text, size,
-                   PEER_PHRASE_TOO_OLD
-                   ": feature level %u is needed, and it supports %u. Upgrade it, or "
+                   "it is too old: feature level %u is needed, and it supports %u. Upgrade it, or "
                    "remove its feature-level-max",
                    context_serving_level(context), peer->feature_level);
 }

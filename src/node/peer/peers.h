@@ -138,6 +138,12 @@ void peers_copy_leader_address(struct node_peers *peers, const struct node_conte
 void peers_first_configuration(const struct node_peers *peers, const struct node_context *context,
                                struct cluster_id cluster, struct membership *ret);
 
+/* Records whether the peer encrypts, if its message says so. */
+static inline void peer_note_encryption(struct peer *peer, const struct wire_envelope *envelope)
+{
+    peer->encryption = envelope->encryption != 0 ? envelope->encryption : peer->encryption;
+}
+
 /* Records that a message to the peer lets it commit up to `index`. */
 void peer_note_commit_sent(struct peer *peer, raft_index index, uint64_t now_ms);
 

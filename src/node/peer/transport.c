@@ -5,6 +5,7 @@
 #include "base/heap.h"
 #include "base/min.h"
 #include "node/common/completions.h"
+#include "node/peer/member_health.h"
 #include "node/peer/peer_level.h"
 #include "node/peer/peer_trust.h"
 #include "node/peer/peers.h"
@@ -78,7 +79,9 @@ enum rk_status transport_post(struct transport *transport, struct outgoing *requ
 {
     const struct peer *peer = peers_find(transport->peers, request->peer);
 
-    if (peer == NULL || peer_level_is_too_low(transport->context, peer)) {
+    if (peer == NULL || peer_level_is_too_low(transport->context, peer) ||
+        (class != LINK_CONTROL &&
+         member_needs_key(transport->context, transport->peers, peer->id))) {
         rk_buf_done(body);
         return RK_INVALID;
     }

@@ -7,6 +7,7 @@
 #include "api/findings/rules.h"
 #include "base/clock.h"
 #include "base/heap.h"
+#include "base/net/peer_refusal.h"
 #include "encryption/keyring.h"
 #include "node/log/log.h"
 #include "node/peer/member_health.h"
@@ -138,6 +139,11 @@ static void copy_member(const struct node_status *status, const struct member *m
     }
     if (peer != NULL && peer_level_is_too_low(context, peer)) {
         peer_level_explain(context, peer, ret->failure, sizeof(ret->failure));
+        ret->failure_code = "too-old";
+    } else if (peer != NULL && peer->encryption == ENCRYPTION_OFF &&
+               member_needs_key(context, status->transport->peers, peer->id)) {
+        (void)snprintf(ret->failure, sizeof(ret->failure), PEER_NEEDS_KEY);
+        ret->failure_code = "not-encrypted";
     }
     if (member->id != context->id &&
         raft_peer_view(context->raft, member->id, &progress) == RK_OK && progress.contact_ms != 0) {
@@ -219,12 +225,15 @@ static const char *new_node_reason(const struct node_context *context)
     }
     if (context->knows_cluster) {
         return "waiting for a member that has the data: this node has learned that its cluster "
-               "exists, and "
-               "does not found another. If all data is lost, stop every node and empty its data "
-               "directory";
+               "exists, and does not found another. Check that data-dir is mounted, and repeat "
+               "any rebuild from a backup that was interrupted. If all data is lost, stop every "
+               "node and empty its data directory";
     }
     if (context->standing == STANDING_FORMING) {
         return "forming the cluster";
+    }
+    if (context->options->initial_cluster_count == 1) {
+        return "listening for the members of an existing cluster before it founds one";
     }
     return context->options->bootstrap_waits_for_all
                ? "asking the members of initial-cluster whether there is a cluster; with "
@@ -254,7 +263,8 @@ static const char *not_ready_reason(const struct node_context *context, const ch
     case STANDING_FORMING:
         return new_node_reason(context);
     case STANDING_CLAIMING:
-        return "waiting for the leader to write this member down";
+        return context->lacks_key ? "this node cannot join: " PEER_NEEDS_KEY
+                                  : "waiting for the leader to write this member down";
     case STANDING_REFUSED:
         return refusal;
     case STANDING_REMOVED:

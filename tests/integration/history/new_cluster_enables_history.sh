@@ -11,7 +11,7 @@ history_status_is() {
     [ "$STATUS" = "$2" ]
 }
 
-cluster_new 3
+cluster_new 3 --bootstrap-wait majority
 node_start 1
 node_start 2
 wait_for 20 "two of three nodes to bootstrap the cluster with a history" history_status_is 1 404

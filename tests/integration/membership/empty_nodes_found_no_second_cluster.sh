@@ -1,11 +1,11 @@
 #!/bin/bash
-# Nodes with empty directories do not replace a cluster that has data: not after they have heard of it, and with
-# bootstrap-wait = all not at all. A node with data that must stop warns that its directory may be the only copy.
+# Nodes with empty directories do not replace a cluster that has data: by default not at all, and with
+# bootstrap-wait = majority not after they have heard of it. A node with data that must stop warns that its directory may be the only copy.
 ELECTION_MS=400
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
 
-# New nodes found a cluster 2 s after they have started. That is also when they log a missing node as unreachable.
+# A majority founds a cluster 2 s after it has started. That is also when nodes log a missing node as unreachable.
 # After that line, this gives them the time for which a write waits for a leader.
 keep_waiting() {
     local i
@@ -29,7 +29,7 @@ stops_with_warning() {
     : >"$WORK/n$1.log"
 }
 
-cluster_new 3
+cluster_new 3 --bootstrap-wait majority
 cluster_start
 put 1 key kept
 wait_for 10 "every node to have the key" nodes_are_level
@@ -60,14 +60,14 @@ expect_status 500
 node_kill 1
 INITIAL=$three
 
-# Nodes that never heard of the survivor wait for it only with the setting.
+# Nodes that never heard of the survivor wait for it only by default.
 rm -r "$WORK/d1" "$WORK/d2"
 : >"$WORK/n1.log"
-FLAGS=(--bootstrap-wait all)
+FLAGS=()
 nodes_start 1 2
 keep_waiting "every one must answer" 1 2
 nodes_kill 1 2
-FLAGS=()
+FLAGS=(--bootstrap-wait majority)
 nodes_start 1 2
 leader_wait
 node_start 3
@@ -79,10 +79,10 @@ INITIAL=n1=127.0.0.11:1,n2=127.0.0.12:1,n3=127.0.0.13:1
 node_start 3
 stops_with_warning 3 "machines have new addresses"
 
-# With the setting, a cluster forms once all are there, and afterwards runs with a majority.
+# By default, a cluster forms once all are there, and afterwards runs with a majority.
 rm -r "$WORK"/d[123]
 INITIAL=$three
-FLAGS=(--bootstrap-wait all)
+FLAGS=()
 cluster_start
 put 1 key new
 nodes_kill 1 2 3
@@ -102,24 +102,4 @@ INITIAL=$three
 nodes_start 1 2 3
 stops_with_warning 1 "which has only this node"
 keep_waiting "every one must answer" 2 3
-nodes_kill 2 3
-
-# It grows instead. The first node then loses its directory, and hears from members that its settings do not name.
-rm -r "$WORK"/d[23]
-INITIAL=n1=${PEER[1]}
-node_start 1
-wait_for 10 "the single node again" node_is_ready 1
-for i in 2 3; do
-    JOIN[$i]=${PEER[1]}
-    node_start "$i"
-    member_add "$i" 1
-    wait_for 20 "$i voters" voters_are 1 "$i"
-done
-node_kill 1
-rm -r "$WORK/d1"
-node_start 1
-wait_for 10 "node 1 to hear of its cluster" test -e "$WORK/d1/cluster-exists"
-http PUT "$(url 1)/v1/kv/key" -d empty
-expect_status 500
-wait_for 15 "the others to serve" get_is 2 key single
 finish

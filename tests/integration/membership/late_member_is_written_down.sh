@@ -1,10 +1,10 @@
 #!/bin/bash
-# Two of three nodes bootstrap after briefly waiting for the third. When it arrives, the leader records its
-# incarnation and it can vote, so the cluster survives the loss of another node.
+# With bootstrap-wait = majority, two of three nodes bootstrap after briefly waiting for the third. When it arrives, the leader
+# records its incarnation and it can vote, so the cluster survives the loss of another node.
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
 
-cluster_new 3
+cluster_new 3 --bootstrap-wait majority
 node_start 1
 wait_for 10 "node 1 answers" answers_health 1
 http GET "$(url 1)/readyz"

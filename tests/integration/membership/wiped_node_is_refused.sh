@@ -48,18 +48,20 @@ wait_for 15 "the other two serve again" get_is "$third" goes-on yes
 node_kill "$wiped"
 rm -r "$WORK/d$wiped"
 
-# Started alone, it bootstraps a separate cluster. That must not stop a restarting member, whose initial-cluster
-# setting no longer applies.
+# Started alone while the others are down, it bootstraps a separate cluster. That must not stop a restarting member,
+# whose initial-cluster setting no longer applies.
 three=$INITIAL
+first=$((6 - wiped - third))
+nodes_kill "$first" "$third"
 INITIAL=n$wiped=${PEER[$wiped]}
 node_start "$wiped"
 wait_for 10 "a cluster of its own" node_is_ready "$wiped"
-node_kill "$third"
 INITIAL=n$third=${PEER[$third]}
 node_start "$third"
+INITIAL=$three
+node_start "$first"
 wait_for 10 "node $third heard the wiped one" log_says "$third" event=member_of_another_cluster
 wait_for 15 "the other two serve still" get_is "$third" goes-on yes
-INITIAL=$three
 node_kill "$wiped"
 rm -r "$WORK/d$wiped"
 mv "$WORK/old" "$WORK/d$wiped"

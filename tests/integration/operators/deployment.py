@@ -29,7 +29,7 @@ class Deployment(Cluster):
     def __init__(self, program, final_program, count, flags, directory):
         super().__init__(program, count, FLAGS + flags, directory)
         self.final_program, self.majority = final_program, count // 2 + 1
-        self.founders = count if "--bootstrap-wait" in flags else self.majority
+        self.founders = self.majority if "majority" in flags else count
         self.clients, self.clones = Clients(), []
         self.changing, self.advance_change = None, None  # the member that is being moved or replaced
 

@@ -38,8 +38,7 @@ def deploy(run, arguments, directory):
     count, flags = rng.choice([1, 2, 3, 3, 3, 3, 4, 5, 5]), []
     if rng.random() < 0.5:
         flags += ["--snapshot-entries", "50", "--trailing-entries", "10"]
-    if rng.random() < 0.4:
-        flags += ["--bootstrap-wait", "all"]
+    flags += ["--bootstrap-wait", "all" if rng.random() < 0.4 else "majority"]
     return Deployment(arguments.current if run.versions == "current" else arguments.old,
                       arguments.current, count, flags, directory)
 

@@ -96,6 +96,14 @@ raftkv cluster invite "n5=$NET.6" --private copy | raftkv cluster join --dir m6 
 CLIENT[5]=${CLIENT[6]}
 expect_voters m1 "n1 n2 n3 n4 n5"
 
+! grep level=error m?/raftkvd.log || fail "an ordinary join logged an error"
+
+note "a node that is too old"
+invite 7 >invitation7 || fail "invite n7"
+RAFTKV_FEATURE_LEVEL_MAX=14 refused 'n7: it is too old' raftkv cluster join --dir m7 --timeout $((10 * SLOW))s <invitation7
+on m1 member remove n7 || fail "remove n7"
+machine_kill m7
+
 note "renewals"
 members=$(on m1 member list --json | jq -c 'map(.id)')
 pid=$(node_pids m2)

@@ -262,14 +262,16 @@ class Model(Cluster):
         new.flags += ["--join", asked.peer]
         self.nodes.append(new.start())
         self.wait_for_leader()
-        asked.run(f"member replace {old.name} {new.name} {new.peer}", says="encrypt")
+        asked.run(f"member replace {old.name} {new.name} {new.peer}", 1, says="encryption-key-file")
+        self.write()
+        new.install(self.keys)
+        new.restart()
+        wait_for("the replacement", lambda: {row["name"] for row in asked.json("/v1/cluster/members") or []}
+                 == {member.name for member in self.nodes if member is not old})
         old.kill()
         self.nodes.remove(old)
         self.write()
         self.wait_for_catalog()
-        self.check_status()
-        new.install(self.keys)
-        new.restart()
 
     def restore_a_backup(self) -> None:
         self.back_up(self.anyone())

@@ -27,6 +27,7 @@
     X(logs_cut_short)           \
     X(wipes)                    \
     X(majorities_wiped)         \
+    X(lone_nodes_wiped)         \
     X(pauses)                   \
     X(partitions)               \
     X(lasting_leader_faults)    \

@@ -1,5 +1,6 @@
 /* rebuild.c -- the last phase of some runs: a majority of the hosts lose their disks and restart with the original
- * initial-cluster, in any order. O24 requires that they never found an empty cluster.
+ * initial-cluster, in any order. Or one of them restarts with settings that name no other member, while some of the others
+ * run. O24 requires that they never found an empty cluster.
  *
  * The quorum is lost for good, so this phase follows all checks that need one. */
 #include "sim/node/world.h"
@@ -82,11 +83,41 @@ static bool is_original_cluster(const struct world *world)
     return !world->knobs.has_members;
 }
 
+/* The members that run may be too few for a leader. */
+static void lone_node_play(struct world *world)
+{
+    const uint32_t count = world->hosts_count;
+    struct host *lone = &world->hosts[draw(world, count)];
+    struct host *witness = &world->hosts[(lone->number + 1 + draw(world, count - 1)) % count];
+    const uint64_t timeout_us = (uint64_t)world->knobs.election_ms * MS;
+
+    world->counts->lone_nodes_wiped++;
+    world_tell(world, lone, "loses its disk, and knows no other member");
+    host_wipe(lone);
+    lone->is_wiped = true;
+    lone->options.initial_cluster[0] = lone->options.initial_cluster[lone->number];
+    lone->options.initial_cluster_count = 1;
+    for (uint32_t i = 0; i < count; i++) {
+        struct host *host = &world->hosts[i];
+        set_running(host, host == witness || (host != lone && draw(world, 2) == 0));
+    }
+    run_until(world, world->now_us + timeout_us * draw(world, 200) / 10);
+    host_start(lone);
+    run_checked(world, 4 * timeout_us + FOUNDING_US);
+    set_all_running(world, false, false);
+    host_start(lone);
+    run_checked(world, 4 * timeout_us + FOUNDING_US);
+}
+
 void rebuild_play(struct world *world)
 {
     const uint32_t count = world->hosts_count;
 
-    if (count < 3 || !is_original_cluster(world) || draw(world, 2) == 0) {
+    if (count < 2 || !is_original_cluster(world)) {
+        return;
+    }
+    if (count < 3 || draw(world, 2) == 0) {
+        lone_node_play(world);
         return;
     }
     const uint32_t first = draw(world, count);

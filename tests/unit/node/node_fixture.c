@@ -189,6 +189,7 @@ uint64_t disk_busy_since_ms(const struct disk_thread *disk)
 static void set_options(struct options *options)
 {
     *options = (struct options){
+        .dev = true, /* only the tests of bootstrapping wait for an existing cluster */
         .initial_cluster_count = 3,
         .heartbeat_interval_ms = 50,
         .election_timeout_ms = 400,

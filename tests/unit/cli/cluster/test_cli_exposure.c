@@ -98,7 +98,7 @@ END_TEST
 
 START_TEST(newcomer_that_was_not_asked_is_not_taken_for_closed)
 {
-    cluster_start(_i == 0 ? CLOSED("n1") : KEYED("n1", "1", ""), "");
+    cluster_start(CLOSED("n1"), "");
     ck_assert_int_eq(RUN("member", "replace", "n0", "n2", "127.0.0.1:1"), CLI_DONE);
     warning_expect(err_text, "warning: ", "cannot check whether n2");
     ck_assert_int_eq(RUN("member", "add", "n2", "127.0.0.1:1", "--learner"), CLI_DONE);
@@ -119,6 +119,6 @@ END_TEST
 void exposure_tests_add(TCase *tcase)
 {
     tcase_add_loop_test(tcase, more_open_member_is_named, 0, sizeof(pairs) / sizeof(pairs[0]));
-    tcase_add_loop_test(tcase, newcomer_that_was_not_asked_is_not_taken_for_closed, 0, 2);
+    tcase_add_test(tcase, newcomer_that_was_not_asked_is_not_taken_for_closed);
     tcase_add_test(tcase, encryption_status_warns_that_backups_need_their_keys);
 }

@@ -169,7 +169,6 @@ END_TEST
 START_TEST(member_replace_waits_until_the_old_one_is_out)
 {
     static const struct http_stub_answer answers[] = {
-        {NULL, OK_JSON "[" MEMBER("3", "n4", "voter", "") "]"},
         {NULL, ADDED},
         {NULL, OK_JSON "[" MEMBER("3", "n4", "voter", "") "," MEMBER(
                    "4", "n4", "learner", ",\"progress\":\"matching 1 of 2\"") "]"},
@@ -177,7 +176,7 @@ START_TEST(member_replace_waits_until_the_old_one_is_out)
         {NULL, OK_JSON "[" MEMBER("4", "n4", "voter", ",\"changing\":true") "]"},
         {NULL, "HTTP/1.1 500 No\r\nConnection: close\r\n\r\nnot yet"},
         {NULL, VOTES}};
-    struct http_stub *node = sequence_start(answers, 7);
+    struct http_stub *node = sequence_start(answers, 6);
 
     ck_assert_int_eq(RUN("member", "replace", "n4", "n4", "h:4"), CLI_DONE);
 
@@ -189,18 +188,17 @@ END_TEST
 #define ENCRYPTION(id, state, age) \
     MEMBER(id, "n" id, "voter", ",\"encryption\":\"" state "\",\"contact_age_ms\":" age)
 
-START_TEST(replacing_the_only_encrypting_member_warns)
+START_TEST(member_add_fails_at_once_for_a_failure_with_a_code)
 {
     static const struct http_stub_answer answers[] = {
-        {NULL, OK_JSON "[" ENCRYPTION("3", "on", "0") "]"},
         {NULL, ADDED},
-        {NULL, OK_JSON "[" ENCRYPTION("4", "off", "0") "]"}};
-    struct http_stub *node = sequence_start(answers, 3);
+        {NULL, OK_JSON "[" MEMBER("4", "n4", "learner",
+                                  ",\"failure\":\"any text\",\"failure_code\":\"too-old\"") "]"}};
+    struct http_stub *node = sequence_start(answers, 2);
 
-    ck_assert_int_eq(RUN("member", "replace", "n3", "n4", "h:4"), CLI_DONE);
+    ck_assert_int_eq(RUN("member", "add", "n4", "h:4"), CLI_REFUSED);
 
-    ck_assert_contains(err_text, "n4 stores in plaintext what the replaced member encrypted");
-    ck_assert_ptr_null(strstr(err_text, "cannot check"));
+    ck_assert_contains(err_text, "n4 cannot join: any text");
     http_stub_stop(node);
 }
 END_TEST
@@ -334,7 +332,7 @@ END_TEST
 
 void member_tests_add(TCase *tcase)
 {
-    tcase_add_test(tcase, replacing_the_only_encrypting_member_warns);
+    tcase_add_test(tcase, member_add_fails_at_once_for_a_failure_with_a_code);
     tcase_add_test(tcase, leader_reports_the_encryption_of_unreachable_members);
     tcase_add_test(tcase, member_add_shows_the_catching_up_until_it_votes);
     tcase_add_test(tcase, member_add_of_a_learner_does_not_wait);

@@ -172,6 +172,18 @@ START_TEST(candidate_with_a_silent_address_comes_last)
 }
 END_TEST
 
+/* A learner sends nothing else that would reach an emptied leader in time. */
+START_TEST(member_without_a_leader_checks_once_in_every_election_timeout)
+{
+    begin_round();
+    fixture_lose_handshakes();
+    ck_assert_uint_eq(copy_check_deadline_ms(&fixture.node->bootstrap), context->now_ms + 400);
+    fixture_advance(700);
+    fixture_follow("n2", 5);
+    ck_assert_uint_eq(copy_check_deadline_ms(&fixture.node->bootstrap), context->now_ms + 300);
+}
+END_TEST
+
 TEST_SUITE(copy_check)
 {
     tcase_add_checked_fixture(tcase, setup, fixture_close);
@@ -180,5 +192,6 @@ TEST_SUITE(copy_check)
     tcase_add_test(tcase, only_a_peer_withdraws_the_report_of_a_peer);
     tcase_add_loop_test(tcase, disagreeing_reports_give_a_steady_result, 0, 8);
     tcase_add_loop_test(tcase, only_the_process_at_the_address_gets_a_vote, 0, 2);
+    tcase_add_test(tcase, member_without_a_leader_checks_once_in_every_election_timeout);
     tcase_add_test(tcase, candidate_with_a_silent_address_comes_last);
 }

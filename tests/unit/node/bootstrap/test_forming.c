@@ -28,7 +28,7 @@ static void setup(void)
                                     .id = formation_id(formation_of(&options), "n1"),
                                     .standing = STANDING_ASKING};
     memset(&peers, 0, sizeof(peers));
-    forming = (struct forming_round){.number = 1};
+    forming = (struct forming_round){.number = 1, .has_listened = true};
 }
 
 static bool may_begin(uint32_t new_nodes, uint32_t others)
@@ -41,6 +41,36 @@ static bool may_begin(uint32_t new_nodes, uint32_t others)
 START_TEST(all_initial_nodes_bootstrap_at_once)
 {
     ck_assert(may_begin(NODES - 1, 0));
+    ck_assert(!may_begin(NODES - 2, 0));
+}
+END_TEST
+
+START_TEST(no_node_bootstraps_before_it_has_listened)
+{
+    forming.has_listened = false;
+    forming.is_late = true;
+    ck_assert(!may_begin(NODES - 1, 0));
+    ck_assert(!may_begin(2, 0));
+}
+END_TEST
+
+START_TEST(node_listens_for_two_election_timeouts_unless_that_is_needless)
+{
+    options.election_timeout_ms = 5000;
+    (void)snprintf(options.peer_advertise, sizeof(options.peer_advertise), "10.0.0.1:8301");
+    ck_assert_uint_eq(forming_listen_ms(&options), 10000);
+    (void)snprintf(options.peer_advertise, sizeof(options.peer_advertise), "127.0.0.1:8301");
+    ck_assert_uint_eq(forming_listen_ms(&options), 1200);
+    options.dev = true;
+    ck_assert_uint_eq(forming_listen_ms(&options), 0);
+}
+END_TEST
+
+START_TEST(majority_is_not_enough_if_all_are_waited_for)
+{
+    options.bootstrap_waits_for_all = true;
+    ck_assert(may_begin(NODES - 1, 0));
+    forming.is_late = true;
     ck_assert(!may_begin(NODES - 2, 0));
 }
 END_TEST
@@ -132,6 +162,9 @@ TEST_SUITE(forming)
 {
     tcase_add_checked_fixture(tcase, setup, NULL);
     tcase_add_test(tcase, all_initial_nodes_bootstrap_at_once);
+    tcase_add_test(tcase, no_node_bootstraps_before_it_has_listened);
+    tcase_add_test(tcase, node_listens_for_two_election_timeouts_unless_that_is_needless);
+    tcase_add_test(tcase, majority_is_not_enough_if_all_are_waited_for);
     tcase_add_test(tcase, majority_bootstraps_after_the_grace_period);
     tcase_add_test(tcase, one_used_directory_prevents_bootstrap);
     tcase_add_test(tcase, node_that_has_or_had_a_cluster_does_not_bootstrap);

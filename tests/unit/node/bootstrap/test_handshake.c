@@ -165,6 +165,35 @@ START_TEST(grace_period_does_not_grow_with_the_rounds)
 }
 END_TEST
 
+/* Such as the heartbeat of a leader that initial-cluster does not name, and that knows this node by another ID. */
+START_TEST(any_request_of_a_cluster_prevents_bootstrap)
+{
+    const struct wire_envelope envelope = {
+        .cluster_low = (uint64_t)_i, .from = 7, .to = 8, .from_incarnation = 9};
+    const struct raft_message message = {
+        .type = RAFT_HEARTBEAT_REQUEST, .term = 3, .from = 7, .to = 8};
+    struct http_exchange exchange;
+    struct rk_buf body;
+
+    fixture.options.dev = false;
+    wait_and_turn(0);
+    fixture_answer_new("n2");
+    fixture_answer_new("n3");
+    wait_and_turn(799);
+    ck_assert_int_eq(fixture.node->context.standing, STANDING_ASKING);
+    rk_buf_init(&body, RK_FRAME_SIZE_MAX);
+    wire_encode_message(&envelope, &message, NULL, (struct rk_bytes){0}, &body);
+    fixture_request(&exchange, "/raft/append", &body);
+    ck_assert_uint_eq(exchange.status, 403);
+    fixture_exchange_done(&exchange);
+    rk_buf_done(&body);
+    fixture_answer_new("n2");
+    fixture_answer_new("n3");
+    wait_and_turn(200);
+    ck_assert_int_eq(fixture.node->context.standing, _i == 0 ? STANDING_FORMING : STANDING_ASKING);
+}
+END_TEST
+
 TEST_SUITE(handshake)
 {
     tcase_add_checked_fixture(tcase, fixture_open, fixture_close);
@@ -174,5 +203,6 @@ TEST_SUITE(handshake)
     tcase_add_test(tcase, member_announces_its_new_client_address);
     tcase_add_test(tcase, truncated_configuration_restores_the_peers_and_starts_a_round);
     tcase_add_loop_test(tcase, round_waits_for_a_distant_peer, 0, 2);
+    tcase_add_loop_test(tcase, any_request_of_a_cluster_prevents_bootstrap, 0, 2);
     tcase_add_test(tcase, grace_period_does_not_grow_with_the_rounds);
 }
