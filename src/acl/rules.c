@@ -215,11 +215,11 @@ bool acl_rules_match_any_case(struct rk_bytes rules, struct acl_rule wanted, str
     return ret->level != ACL_NO_RULE;
 }
 
-bool acl_rules_find_asterisk(struct rk_bytes rules, enum acl_level level, struct acl_rule *ret)
+bool acl_rules_find_asterisk(struct rk_bytes rules, struct acl_rule *ret)
 {
     for (uint32_t i = 0; i < acl_rules_count(rules); i++) {
         *ret = rule_at(rules, i);
-        if (ret->level >= level && memchr(ret->name.data, '*', ret->name.size) != NULL) {
+        if (memchr(ret->name.data, '*', ret->name.size) != NULL) {
             return true;
         }
     }

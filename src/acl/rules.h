@@ -78,8 +78,8 @@ uint32_t acl_rules_rank(struct rk_bytes rules, const struct acl_rule *rule);
 bool acl_rules_match(struct rk_bytes rules, struct acl_rule wanted, struct acl_rule *ret);
 /* The same, ignoring ASCII case. Of rules that differ only in case, the one with the greatest level. */
 bool acl_rules_match_any_case(struct rk_bytes rules, struct acl_rule wanted, struct acl_rule *ret);
-/* Finds the first rule of at least `level` with a '*' in its name. That byte matches only itself, which the author seldom intends. */
-bool acl_rules_find_asterisk(struct rk_bytes rules, enum acl_level level, struct acl_rule *ret);
+/* Finds the first rule with a '*' in its name. That byte matches only itself, which the author seldom intends. */
+bool acl_rules_find_asterisk(struct rk_bytes rules, struct acl_rule *ret);
 /* Appends the compiled form of rules, which must be sorted and distinct. */
 void acl_rules_write(const struct acl_rule *sorted, uint32_t count, struct rk_buf *compiled);
 

@@ -62,19 +62,39 @@ static void hash_make(struct acl_form *form)
     rk_buf_done(&record);
 }
 
-/* Such a rule grants too little, which its author notices, or denies nothing, which nobody does. Rules that are stored
- * already, here or in the cluster from which ?keep-id copies them, stay valid. */
-static bool asterisk_check(struct acl_form *form)
+static bool has_wildcard(struct rk_bytes name)
+{
+    return name.size > 0 &&
+           (name.data[name.size - 1] == '*' || memmem(name.data, name.size, "*/", 2) != NULL);
+}
+
+/* Rules that are stored already, here or in the cluster from which ?keep-id copies them, stay valid. */
+static bool new_wildcard_denial_find(const struct acl_form *form, struct acl_rule *ret)
 {
     const struct rk_bytes rules = rk_buf_bytes(&form->fields[ACL_POLICY_RULES]);
-    const bool is_stored = form->call->parameters.keep_id ||
-                           rk_bytes_compare(form->item.fields[ACL_POLICY_TEXT],
-                                            rk_buf_bytes(&form->fields[ACL_POLICY_TEXT])) == 0;
+    const struct rk_bytes stored = form->item.fields[ACL_POLICY_RULES];
+
+    for (uint32_t i = 0; !form->call->parameters.keep_id && i < acl_rules_count(rules); i++) {
+        *ret = acl_rule_at(rules, i);
+        const uint32_t rank = acl_rules_rank(stored, ret);
+        const struct acl_rule old = rank > 0 ? acl_rule_at(stored, rank - 1) : *ret;
+        if (ret->level == ACL_DENY && has_wildcard(ret->name) &&
+            (rank == 0 || old.level != ACL_DENY || acl_rule_compare(&old, ret) != 0)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Such a rule grants too little, which its author notices, or denies nothing, which nobody does. */
+static bool asterisk_check(struct acl_form *form)
+{
     char text[WARNINGS_SIZE_MAX];
     struct acl_rule rule;
+    const bool is_refused = new_wildcard_denial_find(form, &rule);
 
-    const bool is_refused = !is_stored && acl_rules_find_asterisk(rules, ACL_DENY, &rule);
-    if (is_refused || acl_rules_find_asterisk(rules, ACL_READ, &rule)) {
+    if (is_refused ||
+        acl_rules_find_asterisk(rk_buf_bytes(&form->fields[ACL_POLICY_RULES]), &rule)) {
         const char *resource = acl_resource_text(rule.resource);
         (void)snprintf(text, sizeof(text),
                        "\"*\" in a %srule for %s%s is literal, not a wildcard: to match all names "

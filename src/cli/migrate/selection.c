@@ -228,7 +228,7 @@ static void asterisk_report(const struct selection *selection, const json_t *pol
 
     rk_buf_init(&rules, ACL_COMPILED_SIZE_MAX);
     if (acl_compile(rk_bytes_of(reply_text(policy, "Rules")), &rules, &fault) &&
-        acl_rules_find_asterisk(rk_buf_bytes(&rules), ACL_READ, &rule)) {
+        acl_rules_find_asterisk(rk_buf_bytes(&rules), &rule)) {
         (void)snprintf(reason, sizeof(reason),
                        "the * in %s%s \"%.*s\" is literal, not a wildcard, as in Consul",
                        acl_resource_text(rule.resource), rule.is_prefix ? "_prefix" : "",

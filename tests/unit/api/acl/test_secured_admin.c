@@ -338,7 +338,10 @@ START_TEST(asterisk_in_a_deny_rule_is_refused_unless_it_is_stored)
     secured_do("PUT acl/policy?keep-id",
                "{'ID':'00000000-0000-4000-8000-000000000007','Name':'p','Rules':'" DENIES "'}");
     secured_do(path, "{'Name':'renamed','Rules':'" DENIES "'}");
-    secured_expect(ROOT_SECRET, path, "{'Name':'p','Rules':'acl = read " DENIES "'}", 500, refusal);
+    secured_do(path, "{'Name':'p','Rules':'key `certs/*.test` {policy=deny} " DENIES "'}");
+    secured_expect(ROOT_SECRET, path,
+                   "{'Name':'p','Rules':'key_prefix `c/*/d` {policy=deny} " DENIES "'}", 500,
+                   refusal);
 }
 END_TEST
 
