@@ -37,12 +37,17 @@ bool http_request_is_from_browser(const struct http_request *request)
 }
 
 /* A page can suppress Referer, and change User-Agent and Accept-Language, but it cannot remove the last. Node's fetch sends
- * Accept-Language too, but with Sec-Fetch-Mode, which a page cannot set and a browser sends only with Sec-Fetch-Site. */
+ * Accept-Language too, but with Sec-Fetch-Mode, which a page cannot set and a browser sends only with Sec-Fetch-Site.
+ * Deno's fetch sends "*" without Connection, which a page cannot remove either. */
 bool http_request_may_be_from_page(const struct http_request *request)
 {
+    const char *language = http_request_header(request, "Accept-Language");
+    const bool has_language =
+        language != NULL &&
+        (strcmp(language, "*") != 0 || http_request_header(request, "Connection") != NULL);
+
     return http_request_is_from_browser(request) ||
-           ((http_request_header(request, "Accept-Language") != NULL ||
-             http_request_header(request, "Referer") != NULL) &&
+           ((has_language || http_request_header(request, "Referer") != NULL) &&
             http_request_header(request, "Sec-Fetch-Mode") == NULL);
 }
 

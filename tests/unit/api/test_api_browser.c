@@ -100,7 +100,9 @@ static const struct {
     /* A page can suppress Referer and empty Accept-Language. */
     {true, "a.test:8500", {{"Referer", "http://a.test:8500/"}}},
     {true, "a.test:8500", {{"Accept-Language", ""}}},
-    {true, "a.test:8500", {{"Accept-Language", "*"}, {"X-Forwarded-For", "10.0.0.9"}}},
+    {true, "a.test:8500", {{"Accept-Language", "en"}, {"X-Forwarded-For", "10.0.0.9"}}},
+    {true, "a.test:8500", {{"Accept-Language", "*"}, {"Connection", "keep-alive"}}},
+    {false, "a.test:8500", {{"Accept-Language", "*"}}},
     {true, "a.test:8500", {{"Accept-Language", "en"}, {"X-Consul-Token", "made-up"}}},
     {true, "a.test:9500", {{SITE, "same-origin"}, {"Sec-Fetch-Mode", "cors"}}},
     /* curl, PowerShell and Node's fetch. */
