@@ -322,6 +322,20 @@ static void unused_fields_mark(const struct rk_json_value *definition,
     }
 }
 
+static bool is_masked(const struct registry_record *check)
+{
+    static const uint8_t tags[] = {REGISTRY_CHECK_HTTP, REGISTRY_CHECK_HEADER, REGISTRY_CHECK_BODY};
+
+    for (size_t i = 0; i < sizeof(tags); i++) {
+        const struct rk_bytes text = registry_text(check, tags[i]);
+        if (text.size > 0 &&
+            memmem(text.data, text.size, REGISTRY_HIDDEN, strlen(REGISTRY_HIDDEN)) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool registration_parse_check(struct registration *registration, const struct rk_json_value *check,
                               const struct registration_check *with, struct registry_record *ret)
 {
@@ -334,6 +348,11 @@ bool registration_parse_check(struct registration *registration, const struct rk
     }
     if (!registry_record_read(REGISTRY_CHECK, rk_buf_bytes(writer.buf), ret)) {
         return record_fault(response, "Check", "is too long");
+    }
+    if (is_masked(ret)) {
+        return record_fault(response, "Check",
+                            "has " REGISTRY_HIDDEN
+                            " in place of a value: read it with a token that may write it");
     }
     /* Otherwise the right to register a service would suffice to take a machine's name, or to end its sessions. */
     if (rk_bytes_equal_text(rk_buf_bytes(&registration->check_id), PROXY_CHECK) &&

@@ -66,6 +66,13 @@ def test_only_a_writer_sees_the_definition() -> None:
     check(SECRET in first_event(WRITER) and SECRET not in first_event(READER), "the watch stream")
 
 
+def test_masked_definition_cannot_be_registered() -> None:
+    masked, = json.loads(call(READER, "GET", "health/checks/web"))
+    body = {"Node": "outside", "SkipNodeUpdate": True, "Check": masked}
+    response = NODE.request("PUT", "/v1/catalog/register", body, token=ROOT)
+    check(response.status == 400 and b"<hidden>" in response.body, response)
+
+
 def test_filter_cannot_probe_a_password() -> None:
     """A filter is applied to the masked entry, and cannot select the definition anyway."""
     path = "/v1/health/checks/web?filter=" + quote(f'Definition.HTTP contains "{SECRET}"')
