@@ -348,13 +348,13 @@ const struct api_route app_control_routes[] = {
     {.method = HTTP_PUT,
      APP_PATH("/v1/apps/abort/"),
      .needs = NEEDS_TO_WRITE(APP),
-     .stops_harm = true,
+     .has_raw_body = true, /* an alert's webhook sends one */
      .begin = abort_begin,
      CONTROL(0)},
     {.method = HTTP_POST,
      APP_PATH("/v1/apps/abort/"),
      .needs = NEEDS_TO_WRITE(APP),
-     .stops_harm = true,
+     .has_raw_body = true, /* an alert's webhook sends one */
      .begin = abort_begin,
      CONTROL(0)},
     {.method = HTTP_PUT,

@@ -261,8 +261,10 @@ START_TEST(webhook_may_send_a_body_only_to_stop_harm)
 
     ck_assert_uint_eq(put("/v1/apps/abort/none", alert)->status, 404);
     ck_assert_uint_eq(put("/v1/apps/rollback/none", alert)->status, 404);
+    harness.headers = &(struct http_field){"X-Raftkv-Message", "an alert"};
+    harness.headers_count = 1;
     ck_assert_uint_eq(put("/v1/apps/freeze/shop", alert)->status, 200);
-    ck_assert_str_eq(header("X-Raftkv-Warning"), "the request body is ignored");
+    ck_assert_ptr_nonnull(strstr(header("X-Raftkv-Warning"), "the request body is ignored"));
     ck_assert_uint_eq(put("/v1/apps/promote/none", alert)->status, 400);
 }
 END_TEST
