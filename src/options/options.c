@@ -344,7 +344,7 @@ static enum rk_status relations_check(const struct options_loading *loading)
         return options_loading_refuse(
             loading, "configuration", "acl-initial-token-file", NULL,
             "the peer ports accept writes without an ACL token: set peer-tls = require, or accept "
-            "the risk with acl-insecure-peers = yes");
+            "the risk with insecure = yes, or on loopback with acl-insecure-peers = yes");
     }
     return tls_check(loading);
 }

@@ -14,7 +14,7 @@
 
 #define PEER_NEEDS_KEY                                                             \
     "it would store in plaintext what all members encrypt. Restart it with their " \
-    "encryption-key-file and encryption-mode"
+    "encryption-key-file, or a new one from `raftkv encryption init`"
 
 enum peer_refusal {
     PEER_REFUSAL_NONE, /* the peer did not respond, or there was no failure */

@@ -92,7 +92,7 @@ void bootstrap_note_cluster(struct bootstrap *bootstrap, const struct wire_envel
     }
     context->knows_cluster = true;
     context->is_status_stale = true;
-    rk_log(RK_LOG_INFO, "identity", "cluster_exists",
+    rk_log(RK_LOG_INFO, "identity", "cluster_exists", RK_U64("member_id", sender->from),
            RK_TEXT("meaning",
                    "this node has no data, and waits to join instead of founding a cluster"),
            RK_END);

@@ -197,7 +197,9 @@ static const char *refusal_reason(const struct node_context *context,
         return context_is_joining(context)
                    ? NULL
                    : "a cluster exists at these addresses and does not know this node's "
-                     "name: add the node with `raftkv member add`";
+                     "name: add the node with `raftkv member add`. If that is another cluster, "
+                     "remove this address from it, and delete the file cluster-exists from the "
+                     "data directory";
     }
     return has_other_incarnation(context, response)
                ? "the cluster knows this name with another data directory, which is "

@@ -226,8 +226,10 @@ static const char *new_node_reason(const struct node_context *context)
     if (context->knows_cluster) {
         return "waiting for a member that has the data: this node has learned that its cluster "
                "exists, and does not found another. Check that data-dir is mounted, and repeat "
-               "any rebuild from a backup that was interrupted. If all data is lost, stop every "
-               "node and empty its data directory";
+               "any rebuild from a backup that was interrupted. To found a new cluster instead, "
+               "first stop "
+               "the members of the old one, which may have the only copy of the data. Then stop "
+               "the new nodes, and delete the file cluster-exists from their data directories";
     }
     if (context->standing == STANDING_FORMING) {
         return "forming the cluster";
@@ -237,7 +239,8 @@ static const char *new_node_reason(const struct node_context *context)
     }
     return context->options->bootstrap_waits_for_all
                ? "asking the members of initial-cluster whether there is a cluster; with "
-                 "bootstrap-wait = all, every one must answer"
+                 "bootstrap-wait = all, every one must answer. If one cannot start, set "
+                 "bootstrap-wait = majority"
                : "asking the members of initial-cluster whether there is a cluster";
 }
 
