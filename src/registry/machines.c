@@ -47,16 +47,46 @@ static void item_copy(struct registry *registry, raft_index index, const struct 
     row_copy(registry, &row);
 }
 
+static bool has_stopped(const struct registry *registry, const struct registry_root *from,
+                        const struct registry_item *item, bool is_on_host)
+{
+    const struct registry_root root = registry_view(registry);
+    const struct rk_bytes instance = registry_text(&item->record, REGISTRY_CHECK_SERVICE_ID);
+    struct registry_walk checks;
+    struct registry_item other;
+
+    if (registry_get(from, item->record.kind, item->node, item->id, &other)) {
+        return false;
+    }
+    if (item->record.kind == REGISTRY_CHECK) {
+        return is_on_host || registry_item_is_of_machine(item) ||
+               (registry_check_is_maintenance(item) &&
+                registry_get(from, instance.size > 0 ? REGISTRY_SERVICE : REGISTRY_NODE, item->node,
+                             instance, &other));
+    }
+    registry_walk_checks(&checks, &root, item->node, item->id);
+    bool is_of_machine = is_on_host;
+    while (!is_of_machine && registry_walk_next(&checks, &other)) {
+        is_of_machine = registry_item_is_of_machine(&other);
+    }
+    return is_of_machine;
+}
+
 /* Removals come last, because a host goes with its last item, and the sessions with its check. */
 uint64_t registry_machine_copy(struct registry *registry, raft_index index,
                                const struct registry_root *from, struct rk_bytes node)
 {
+    const struct registry_root before = registry_view(registry);
     struct registry_walk walk;
     struct registry_item item;
-    struct registry_item present;
+    const bool was_host = registry_get(&before, REGISTRY_NODE, node, REGISTRY_BYTES(""), &item) &&
+                          registry_item_is_of_machine(&item);
+    const bool is_present = registry_get(from, REGISTRY_NODE, node, REGISTRY_BYTES(""), &item);
     uint64_t count = 1;
 
-    item_copy(registry, index, from, REGISTRY_NODE, node, REGISTRY_BYTES(""));
+    if (is_present) {
+        item_copy(registry, index, from, REGISTRY_NODE, node, REGISTRY_BYTES(""));
+    }
     for (enum registry_kind kind = REGISTRY_SERVICE; kind <= REGISTRY_CHECK; kind++) {
         for (registry_walk_all(&walk, from, kind, node); registry_walk_next(&walk, &item);
              count++) {
@@ -64,11 +94,15 @@ uint64_t registry_machine_copy(struct registry *registry, raft_index index,
         }
     }
     for (enum registry_kind kind = REGISTRY_SERVICE; kind <= REGISTRY_CHECK; kind++) {
-        for (item.id = REGISTRY_BYTES(""); registry_after(registry, kind, node, item.id, &item);) {
-            if (!registry_get(from, kind, node, item.id, &present)) {
+        for (item.id = REGISTRY_BYTES(""); registry_after(registry, kind, node, item.id, &item);
+             count++) {
+            if (has_stopped(registry, from, &item, was_host)) {
                 (void)registry_deregister(registry, index, kind, node, item.id);
             }
         }
+    }
+    if (was_host && !is_present) {
+        (void)registry_deregister(registry, index, REGISTRY_NODE, node, REGISTRY_BYTES(""));
     }
     return count;
 }

@@ -13,8 +13,8 @@
 bool registry_item_is_of_machine(const struct registry_item *item);
 bool registry_is_machine(const struct registry_root *root, struct rk_bytes node);
 
-/* Makes the node, its instances and its checks equal to those in `from`, which must have the node.
- * Returns the number of items in `from`. */
+/* Gives the node all that it has in `from`, and removes what has stopped: everything that `from` lacks, except the instances and
+ * checks that may have come from /v1/catalog. Returns the number of items that it has visited. */
 uint64_t registry_machine_copy(struct registry *registry, raft_index index,
                                const struct registry_root *from, struct rk_bytes node);
 

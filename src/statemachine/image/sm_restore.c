@@ -145,7 +145,7 @@ static bool records_end(const struct sm *sm, struct sm_restore *restore)
                                 SECRET_PREFIXES_STORED_MAX);
 }
 
-/* Copies the next node of the present state, or removes the next one of the backup. Returns the items that it has visited. */
+/* Handles the next machine of the present state, or the next one that only the backup has. Returns the items that it has visited. */
 static uint64_t machine_step(const struct sm *sm, struct sm_restore *restore)
 {
     struct registry *registry = &restore->successor->registry;
@@ -163,19 +163,17 @@ static uint64_t machine_step(const struct sm *sm, struct sm_restore *restore)
         return 1;
     }
     registry_key_add(&restore->after, node.node);
-    if (!registry_is_machine(source, node.node)) {
+    if (!registry_is_machine(source, node.node) ||
+        (restore->phase == MACHINES_REMOVING && registry_is_machine(&present, node.node))) {
         return 1;
     }
-    if (restore->phase == MACHINES_COPYING) {
-        return registry_machine_copy(registry, index, &present, node.node);
+    const struct rk_bytes name = registry_key_bytes(&restore->after);
+    const uint64_t count = registry_machine_copy(registry, index, &present, name);
+    const struct registry_root after = registry_view(registry);
+    if (!registry_get(&after, REGISTRY_NODE, name, node.id, &node)) {
+        sm_ties_expire_node(restore->successor, name, sm);
     }
-    if (registry_is_machine(&present, node.node)) {
-        return 1;
-    }
-    const uint64_t rows_count = omap_total(registry->rows.root).count;
-    (void)registry_deregister(registry, index, REGISTRY_NODE, node.node, node.id);
-    sm_ties_expire_node(restore->successor, node.node, sm);
-    return 1 + rows_count - rk_min_u64(rows_count, omap_total(registry->rows.root).count);
+    return count;
 }
 
 static void machines_copy_slice(const struct sm *sm, struct sm_restore *restore)
