@@ -117,8 +117,10 @@ static uint64_t shortfall(const struct backup_folder *folder, uint64_t size, uin
     }
     const uint64_t margin =
         rk_min_u64(MARGIN_MAX, (uint64_t)space.f_blocks * space.f_frsize / MARGIN_DIVISOR);
+    /* A restore fails without its undo, which therefore spares only what the node cannot do without. */
     const uint64_t needed =
-        size + folder->state_size + margin - rk_min_u64(freed_later, margin / 2);
+        size + (folder->is_apart ? 0 : folder->state_size) +
+        (folder->is_undo ? margin / 4 : margin - rk_min_u64(freed_later, margin / 2));
     return needed - rk_min_u64(needed, (uint64_t)space.f_bavail * space.f_frsize);
 }
 

@@ -16,6 +16,7 @@ struct backup_folder {
     bool is_undo; /* selects the files before-restore-TIME-NODE-CLUSTER.rkb instead */
     /* A restore causes this backup, so it displaces none. The one after a restore also leaves room for the next. */
     bool is_extra;
+    bool is_apart; /* on another file system than the data directory; set only with `is_undo` */
     _Atomic uint64_t *progress; /* rises with each block that is written or verified */
     struct backup_about about;  /* of a backup that would be taken now */
     uint64_t state_size;

@@ -193,9 +193,19 @@ static void report_fill(struct report *report, const struct call *call, const st
         report_add(report,
                    "any ACLs in the backup were dropped, and the cluster has none of its own");
     }
-    if (restore->request.lacks_level) {
-        report_add(report, "the cluster is below feature level 15, so the instances are those of "
-                           "the backup, and the ACL objects stay if it has none");
+    if (restore->request.is_undo_behind) {
+        report_add(report, "the file that undoes this lacks the last writes until the node logs "
+                           "event=undo_completed");
+    }
+    if (restore->request.lacked_options & SM_RESTORE_KEEPS_SERVICES) {
+        report_add(
+            report,
+            "the cluster is below feature level 15, so the instances are those of the backup");
+    }
+    if (restore->request.lacked_options & SM_RESTORE_MAY_END_ACLS) {
+        report_add(
+            report,
+            "the cluster is below feature level 15, so the other cluster's ACL objects stay");
     }
     report->after = protections_new(root, rk_wall_ms());
     protections_compare(restore->before, report->after, report_add, report);
@@ -226,9 +236,12 @@ static void notes_fill(struct report *report, const struct call *call)
     if (request->tokens == RESTORE_KEEP && request->backup_has_acls) {
         note_add(report, "the present ACL objects were kept; --no-keep-tokens (keep-tokens=false) "
                          "restores those of the backup");
+    } else if (request->backup_has_acls) {
+        note_add(report, "only the tokens of the backup are valid now, so the next command, "
+                         "including an undo, needs one of them");
     }
     if (request->services == RESTORE_KEEP) {
-        note_add(report, "the instances that registered through /v1/agent were kept; "
+        note_add(report, "the hosts that registered through /v1/agent kept their instances; "
                          "--no-keep-services (keep-services=false) restores those of the backup");
     }
     if (request->undo != NULL) {
@@ -262,6 +275,7 @@ static void report_write(const struct call *call, struct http_response *response
     protections_free(report.after);
     if (has_body) {
         rk_json_array_end(&report.json);
+        rk_json_member_text(&report.json, "UndoFile", call->request.restore->undo_path);
         rk_json_object_end(&report.json);
     }
 }

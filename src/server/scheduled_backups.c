@@ -4,6 +4,7 @@
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <time.h>
 
 #include "base/clock.h"
@@ -130,45 +131,72 @@ static uint64_t check(struct scheduled_backups *backups)
            (backups->upkeep->backup_error != 0 ? RETRY_FACTOR * (rk_monotonic_ms() - began_ms) : 0);
 }
 
-/* Stores the current state if a restore waits for that. Returns false if it must be called again soon: two files of the same
+static bool is_apart(const char *path, const char *other_path)
+{
+    struct stat one;
+    struct stat other;
+
+    return stat(path, &one) == 0 && stat(other_path, &other) == 0 && one.st_dev != other.st_dev;
+}
+
+/* Returns 0 or an errno. A second version takes the time, and thus the name, of the first. */
+static int undo_write(struct scheduled_backups *backups, const struct sm_root *root, bool is_first)
+{
+    struct restore_undo *undo = backups->undo;
+    char path[PATH_MAX];
+
+    node_view_copy(backups->node, &backups->view);
+    struct backup_folder folder = folder_of(backups);
+    backups->undo_made_ms = is_first ? folder.about.made_ms : backups->undo_made_ms;
+    folder.is_undo = folder.is_extra = true;
+    folder.is_apart = is_apart(folder.path, backups->options->data_dir);
+    folder.about.made_ms = backups->undo_made_ms;
+    folder.about.id = (struct raft_entry_id){.term = root->last_term, .index = root->last_applied};
+    folder.about.undoes_tokens = undo->undoes_tokens;
+    folder.about.undoes_services = undo->undoes_services;
+    undo->index = root->last_applied;
+    const int error = backup_folder_store(&folder, root);
+    if (error != 0 || !is_first) {
+        return error;
+    }
+    (void)backup_folder_prune(&folder); /* the next backup reports a failure */
+    return realpath(backup_folder_path(&folder, folder.about.made_ms, path), undo->path) != NULL
+               ? 0
+               : errno;
+}
+
+/* Stores the current state if a restore asks for that. Returns false if it must be called again soon: two files of the same
  * second would have the same name, and a follower may not have applied the start of the restore yet. */
 static bool undo_store(struct scheduled_backups *backups)
 {
     struct restore_undo *undo = backups->undo;
     const uint64_t number = undo->wanted;
     const raft_index begin_index = undo->begin_index;
+    char cause[128];
 
     if (number == 0 || number == undo->done) {
         return true;
     }
-    node_view_copy(backups->node, &backups->view);
-    struct backup_folder folder = folder_of(backups);
     const struct sm_root *root = root_acquire(backups->board, backups->slot);
-    const bool is_ready = begin_index != 0
-                              ? root->last_applied >= begin_index
-                              : folder.about.made_ms / 1000 != backups->undo_made_ms / 1000;
-    if (is_ready && (begin_index == 0 || root->restored_index < begin_index)) {
-        backups->undo_made_ms = begin_index != 0 ? backups->undo_made_ms : folder.about.made_ms;
-        folder.is_undo = folder.is_extra = true;
-        folder.about.made_ms = backups->undo_made_ms;
-        folder.about.id = (struct raft_entry_id){root->last_term, root->last_applied};
-        folder.about.undoes_tokens = undo->undoes_tokens;
-        folder.about.undoes_services = undo->undoes_services;
-        undo->error = backup_folder_store(&folder, root);
-        undo->index = root->last_applied;
-    }
+    const bool is_ready = begin_index != 0 ? root->last_applied >= begin_index
+                                           : rk_wall_ms() / 1000 != backups->undo_made_ms / 1000;
+    const int error = !is_ready ? 0
+                      : begin_index != 0 && root->restored_index > begin_index
+                          ? ETIMEDOUT
+                          : undo_write(backups, root, begin_index == 0);
     root_release(backups->board, backups->slot);
-    if (is_ready && begin_index == 0 && undo->error == 0) {
-        char path[PATH_MAX];
-        if (realpath(backup_folder_path(&folder, folder.about.made_ms, path), undo->path) == NULL) {
-            undo->error = errno;
-        }
-        (void)backup_folder_prune(&folder); /* the next backup reports a failure */
+    if (!is_ready) {
+        return false;
     }
-    if (is_ready) {
-        undo->done = number;
+    if (begin_index != 0 && error == 0) {
+        rk_log(RK_LOG_INFO, "restore", "undo_completed", RK_TEXT("path", undo->path), RK_END);
+    } else if (begin_index != 0) {
+        rk_log(RK_LOG_WARN, "restore", "undo_incomplete", RK_TEXT("path", undo->path),
+               RK_TEXT("cause", strerror_r(error, cause, sizeof(cause))), RK_END);
     }
-    return is_ready;
+    undo->error = error;
+    undo->done = number;
+    return true;
 }
 
 static void *run(void *context)

@@ -23,19 +23,28 @@ bool restore_plan_make(const struct cli *cli, const struct args *args,
         ret->feature_level >= RK_FEATURE_LEVEL_MAX &&
         (args_has(args, ARGS_KEEP_SERVICES) ||
          (ret->is_own && !about->undoes_services && !args_has(args, ARGS_NO_KEEP_SERVICES)));
+    if (has_answer && args_has(args, ARGS_KEEP_SERVICES) && !ret->keeps_services) {
+        cli_note(cli, "nothing was changed: --keep-services needs feature level 15, which the "
+                      "cluster reaches when all members are upgraded");
+        return false;
+    }
     return has_answer;
 }
 
-/* Returns SIZE_MAX if the request fails, or if the token may not see everything. */
+/* Returns SIZE_MAX, and says why, if the request fails or the token may not see everything. */
 static size_t items_count(const struct cli *cli, const char *url)
 {
     struct call call = call_begin(cli, "GET", url, NULL);
-    const bool has_items = call_send(&call);
-    const json_t *items = has_items ? call_json(&call) : NULL;
-    const size_t count = call.response.omission != NULL ||
-                                 (!has_items && call.response.status != HTTP_STATUS_NOT_FOUND)
-                             ? SIZE_MAX
-                             : json_array_size(items) + json_object_size(items);
+    const json_t *items = call_send(&call) ? call_json(&call) : NULL;
+    size_t count = json_array_size(items) + json_object_size(items);
+
+    if (items == NULL && call.response.status != HTTP_STATUS_NOT_FOUND) {
+        (void)call_refused(&call);
+        count = SIZE_MAX;
+    } else if (call.response.omission != NULL) {
+        cli_note(cli, "%s", call.response.omission);
+        count = SIZE_MAX;
+    }
     call_done(&call);
     return count;
 }

@@ -19,6 +19,7 @@
 struct upload {
     const struct cli *cli;
     char url[128];
+    bool keeps_tokens;
     uint64_t deadline_ms;
     snap_read *read;
     void *context;
@@ -132,6 +133,15 @@ static void warnings_print(const struct upload *upload)
     const json_t *notes = json_object_get(report, "Notes");
     const uint64_t omitted_count = reply_take_number(report, "Omitted");
 
+    if (json_object_get(report, "UndoFile") == NULL) {
+        fprintf(
+            err,
+            WARNING "this node is not upgraded yet, so it has replaced the instances, and can undo "
+                    "that only if it names a file below%s\n",
+            upload->keeps_tokens
+                ? ". The present tokens were kept; --no-keep-tokens restores those of the backup"
+                : "");
+    }
     for (size_t i = 0; i < json_array_size(warnings); i++) {
         fputs(WARNING, err);
         output_escaped(err, rk_bytes_of(json_string_value(json_array_get(warnings, i))));
@@ -165,7 +175,9 @@ bool restore_upload(const struct cli *cli, const struct args *args, struct backu
     const bool keeps_tokens = args_has(args, ARGS_KEEP_TOKENS) ||
                               (plan->keeps_tokens && plan->feature_level < RK_FEATURE_LEVEL_MAX &&
                                cli->credentials.token[0] != '\0');
-    struct upload upload = {.cli = cli, .deadline_ms = rk_monotonic_ms() + args->timeout_ms};
+    struct upload upload = {.cli = cli,
+                            .keeps_tokens = keeps_tokens,
+                            .deadline_ms = rk_monotonic_ms() + args->timeout_ms};
 
     /* The members are queried first, because the restore may invalidate the caller's token. */
     client_set_deadline(upload.deadline_ms);

@@ -1,5 +1,6 @@
 #include "node/snapshot/restore.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -130,6 +131,13 @@ static void send_begin(struct node_restore *restore)
     send_part(restore, &command);
 }
 
+static void send_end(struct node_restore *restore)
+{
+    restore->progress.is_ending = true;
+    send_part(restore, &(struct sm_command){.type = SM_COMMAND_RESTORE_END,
+                                            .restore = {.id = restore->progress.id}});
+}
+
 /* --- storing the state that the restore replaces --- */
 
 static void undo_request(struct node_restore *restore, raft_index begin_index, uint64_t wait_ms)
@@ -152,11 +160,18 @@ static void undo_fail(struct node_restore *restore, int error)
 
     (void)snprintf(
         why, sizeof(restore->progress.request->restore->why),
-        "the present state could not be saved in %.200s on node %s: %s. Correct that, "
+        "the present state could not be saved in %.160s on node %s: %s. %s, "
         "or restore without a way back with --no-undo (undo=false)",
         options->backup_dir[0] != '\0' ? options->backup_dir : options->data_dir, options->node_id,
-        error != 0 ? strerror_r(error, cause, sizeof(cause)) : "the disk does not respond");
-    finish(restore, RK_FULL);
+        error != 0 ? strerror_r(error, cause, sizeof(cause)) : "the disk does not respond",
+        error == ENOSPC
+            ? "Free up more than twice its size, as by deleting earlier before-restore files"
+            : "Correct that");
+    restore->progress.status = RK_FULL;
+    if (restore->progress.end_index !=
+        0) { /* an end without the records lets the cluster write again */
+        send_end(restore);
+    }
 }
 
 /* The first file is stored while the cluster still accepts writes, however long that takes. If any arrived meanwhile, it is
@@ -178,9 +193,11 @@ static void undo_await(struct node_restore *restore)
     if (!is_done && now_ms < progress->undo_until_ms) {
         return;
     }
-    undo->wanted = 0;
     progress->undo_until_ms = 0;
-    if (is_first && (!is_done || undo->error != 0)) {
+    if (!is_done && !is_first) {
+        request->is_undo_behind = true;
+    } else if (!is_done || undo->error != 0) {
+        undo->wanted = 0;
         undo_fail(restore, is_done ? undo->error : 0);
     } else if (is_first) {
         memcpy(request->undo_path, undo->path, sizeof(undo->path));
@@ -219,7 +236,7 @@ static bool choices_resolve(struct restore_progress *progress, const struct node
                                                         : SM_RESTORE_MAY_END_ACLS;
     }
     if (!has_level) {
-        request->lacks_level = (progress->options & ~SM_RESTORE_JOINS_PREFIXES) != 0;
+        request->lacked_options = progress->options;
         request->services = RESTORE_REPLACE;
         progress->options = 0;
     }
@@ -307,9 +324,7 @@ static void continue_restore(struct node_restore *restore)
         progress->undo_index = 0;
         submit_job(restore, SNAP_RECORDS);
     } else {
-        progress->is_ending = true;
-        send_part(restore, &(struct sm_command){.type = SM_COMMAND_RESTORE_END,
-                                                .restore = {.id = progress->id}});
+        send_end(restore);
     }
 }
 

@@ -1,4 +1,5 @@
 """The cases of restore_harms_nothing_else.sh."""
+import contextlib
 import json
 import os
 import random
@@ -7,6 +8,7 @@ import socket
 import subprocess
 import threading
 import time
+import unittest
 from pathlib import Path
 
 from harness.cases import cases_in, check, run_cases, same, setting
@@ -62,11 +64,19 @@ class Operator:
     def names(self):
         return sorted(set(self.get("catalog/services")) - {"consul"})
 
+    def offers(self):
+        return [name for name in self.names() if self.get(f"health/service/{name}?passing")]
+
     def is_valid(self, token):
         return self.send("GET", "acl/token/self", token=token).status == 200
 
     def session(self, **fields):
         return self.put("session/create", {"LockDelay": "1ms", **fields})["ID"]
+
+
+def follower_of(cluster):
+    leader = cluster.wait_for_leader()
+    return next(node for node in cluster.nodes if node is not leader)
 
 
 class Model:
@@ -113,7 +123,8 @@ class Model:
         return {"data": ([(it["Key"], it["Value"]) for it in get("kv/?recurse")], instances("external")),
                 "tokens": sorted(it["AccessorID"] for it in get("acl/tokens")),
                 "services": ([instances(name) for name in SERVICES],
-                             {it: sorted(one["CheckID"] for one in get(f"health/node/{it}")) for it in hosts})}
+                             [sorted(one["CheckID"] for one in get(f"health/node/{it}")) for it in hosts],
+                             hosts)}
 
     def steps(self):
         for _ in range(self.random.randrange(5, 40)):
@@ -136,7 +147,7 @@ class Model:
 def test_random_restores_and_undos_replace_only_their_parts() -> None:
     flags = [*ACL, "--snapshot-entries", "100", *STABLE_LEADER]
     with Cluster("raftkvd", 3, flags) as cluster:
-        operator = Operator(next(node for node in cluster.nodes if node is not cluster.wait_for_leader()))
+        operator = Operator(follower_of(cluster))
         operator.bootstrap()
         model = Model(operator, int(setting("SEED", 1)))
         for _ in range(int(setting("ROUNDS", 10))):
@@ -162,7 +173,7 @@ def test_drains_outlast_a_restore() -> None:
         operator.put("agent/service/deregister/absent?node=h1")
         operator.restore("drains.rkb")
         operator.register("absent")
-        same([name for name in operator.names() if operator.get(f"health/service/{name}?passing")], ["lifted"])
+        same(operator.offers(), ["lifted"])
 
 
 def test_kept_instances_keep_their_indexes_and_their_deadlines() -> None:
@@ -172,26 +183,37 @@ def test_kept_instances_keep_their_indexes_and_their_deadlines() -> None:
         operator.register("steady", Check={"TTL": "1h", "Status": "passing"})
         operator.run("snapshot save timers.rkb")
         operator.register("silent", Check={"TTL": "3s", "Status": "passing"})
-        operator.register("probed", Check={"TCP": f"127.0.0.1:{program.getsockname()[1]}", "Interval": "1s"})
+        target = f"127.0.0.1:{program.getsockname()[1]}"
+        operator.register("probed", Check={"TCP": target, "Interval": "1s"})
         operator.register("drained")
         operator.run("service maintenance drained on --for 3s --node h1")
         before = operator.get("health/service/steady")
         operator.restore("timers.rkb")
         same(operator.get("health/service/steady"), before)
         program.listen(128)
-        wait_for_value("the offers", lambda: [it for it in operator.names()
-                                              if operator.get(f"health/service/{it}?passing")],
-                       ["drained", "probed", "steady"])
+        wait_for_value("the offers", operator.offers, ["drained", "probed", "steady"])
 
 
-def test_instance_on_a_catalog_node_stays_if_it_has_a_check() -> None:
+def test_node_with_both_kinds_of_instances_loses_neither() -> None:
     with Cluster("raftkvd", 1) as cluster:
         operator = Operator(cluster.nodes[0])
-        operator.put("catalog/register", {"Node": "h1", "Address": "127.0.0.1", "NodeMeta": {"rack": "a"}})
+
+        def define(host, **more):
+            operator.put("catalog/register", {"Node": host, "Address": "127.0.0.1", **more})
+
+        for host in "started", "stopped", "gone":
+            define(host, Service={"Service": f"{host}-data"})
+        for host in "stopped", "gone":
+            operator.register(host, host, Check={"TTL": "1h"})
+        operator.register("redefined", "redefined")
         operator.run("snapshot save mixed.rkb")
-        operator.register("web", Check={"TTL": "1h"})
+        operator.register("started", "started", Check={"TTL": "1h"})
+        operator.put("catalog/deregister", {"Node": "started", "ServiceID": "started-data"})
+        operator.put("agent/service/deregister/stopped?node=stopped")
+        operator.put("catalog/deregister", {"Node": "gone"})
+        define("redefined", NodeMeta={"rack": "a"})
         operator.restore("mixed.rkb")
-        same(operator.names(), ["web"])
+        same(operator.names(), ["gone-data", "redefined", "started", "started-data", "stopped-data"])
 
 
 def test_restored_session_ends_with_its_host_or_check() -> None:
@@ -270,28 +292,58 @@ def test_undo_keeps_acls_that_were_bootstrapped_after_its_restore() -> None:
         check(operator.is_valid(token), "the cluster is open again")
 
 
+@contextlib.contextmanager
+def writing(operator):
+    """Yields the keys whose writes were acknowledged."""
+    acknowledged, is_done = set(), threading.Event()
+
+    def write():
+        while not is_done.is_set():
+            key = f"w/{time.monotonic_ns()}"
+            if operator.send("PUT", f"kv/{key}").status == 200:
+                acknowledged.add(key)
+
+    writer = threading.Thread(target=write)
+    writer.start()
+    try:
+        wait_for("a write", lambda: acknowledged)
+        yield acknowledged
+    finally:
+        is_done.set()
+        writer.join()
+
+
+def test_undo_needs_little_more_than_its_size_and_is_complete_or_stops_the_restore() -> None:
+    Path("small").mkdir()
+    if subprocess.run("mount -t tmpfs -o size=10m none small".split(), capture_output=True).returncode != 0:
+        raise unittest.SkipTest("cannot mount a file system")
+    try:
+        with Cluster("raftkvd", 1, ["--backup-dir", "small"]) as cluster:
+            operator = Operator(cluster.nodes[0])
+            first, = wait_for("a backup", lambda: list(Path("small").glob("*.rkb")))
+            for number in range(10):  # with their events, they fit once but not twice
+                operator.put(f"kv/large{number}", os.urandom(400000))
+            with writing(operator) as acknowledged:
+                said = operator.run(f"snapshot restore {first}", status=1)
+            check("No space left" in said and "before-restore" in said, said)
+            check("event=undo_incomplete" in wait_for("the log", lambda: "event=failed" in operator.node.log()
+                                                      and operator.node.log()), "the first file did not fit")
+            same(acknowledged - set(operator.get("kv/w/?keys")), set())
+            for file in Path("small").glob("before-restore*"):
+                file.unlink()
+            operator.restore(str(first))
+    finally:
+        subprocess.run(["umount", "small"], check=True)
+
+
 def test_undo_has_every_write_that_the_restore_replaced() -> None:
     with Cluster("raftkvd", 3, STABLE_LEADER) as cluster:
-        operator = Operator(next(node for node in cluster.nodes if node is not cluster.wait_for_leader()))
+        operator = Operator(follower_of(cluster))
         operator.run("snapshot save nothing.rkb")
         for number in range(10):  # the undo takes a moment to store
             operator.put(f"kv/large{number}", os.urandom(400000))
-        acknowledged, is_done = set(), threading.Event()
-
-        def write():
-            while not is_done.is_set():
-                key = f"w/{time.monotonic_ns()}"
-                if operator.send("PUT", f"kv/{key}").status == 200:
-                    acknowledged.add(key)
-
-        writer = threading.Thread(target=write)
-        writer.start()
-        try:
-            wait_for("a write", lambda: acknowledged)
+        with writing(operator) as acknowledged:
             undo = operator.restore("nothing.rkb")
-        finally:
-            is_done.set()
-            writer.join()
         replaced = acknowledged - set(operator.get("kv/w/?keys"))
 
         def missing():
@@ -356,7 +408,9 @@ def test_below_level_15_the_tokens_stay_and_the_instances_are_replaced() -> None
         operator.run("snapshot save level14.rkb")
         operator.put("agent/service/deregister/stopped?node=h1")
         newer = operator.put("acl/token", {})["SecretID"]
-        check("level 15" in operator.run("snapshot restore level14.rkb --keep-services", status=1), "no cause")
+        check("level 15" in operator.run("snapshot restore level14.rkb --keep-services", status=1), "silent")
+        refusal = operator.send("PUT", "snapshot?keep-services", Path("level14.rkb").read_bytes())
+        same(refusal.headers["X-Raftkv-Error"], "feature-level-too-low")
         check("below feature level 15" in operator.run("snapshot restore level14.rkb"), "it is silent")
         same((operator.names(), operator.is_valid(newer)), (["stopped"], True))
         with Cluster("raftkvd", 1) as higher:
@@ -371,7 +425,8 @@ def test_preview_counts_only_what_changes() -> None:
         operator.register("web", Check={"TTL": "1h"})
         operator.put("catalog/register", {"Node": "x", "Address": "192.0.2.1", "Service": {"Service": "db"}})
         for flag, removed in ("", 1), ("--no-keep-services", 2):
-            counts = json.loads(operator.run(f"snapshot restore preview.rkb --dry-run --json {flag}"))["counts"]
+            preview = operator.run(f"snapshot restore preview.rkb --dry-run --json {flag}")
+            counts = json.loads(preview)["counts"]
             same([counts[kind]["removed"] for kind in ("catalog nodes", "service instances")], [removed] * 2)
 
 

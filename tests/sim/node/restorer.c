@@ -71,7 +71,7 @@ static void ask(struct world *world, struct host *host)
     if (op == NULL) {
         return;
     }
-    (void)snprintf(op->target, sizeof(op->target), "/v1/snapshot");
+    (void)snprintf(op->target, sizeof(op->target), "/v1/snapshot?undo=false");
     op->request =
         (struct http_request){.method = HTTP_PUT, .method_name = "PUT", .target = op->target};
     restorer->op = op;

@@ -268,18 +268,20 @@ static void small_backup_write(int fd)
     ck_assert_int_eq(close(fd), 0);
 }
 
-START_TEST(restore_says_whose_tokens_count)
+START_TEST(restore_says_what_the_previous_release_cannot_do)
 {
     struct http_stub *node = node_start(OK_TRUE);
     char path[] = "backup-XXXXXX";
 
     small_backup_write(mkstemp(path));
-    ck_assert_int_eq(RUN("snapshot", "restore", path), CLI_DONE);
-    ck_assert_contains(err_text, "cannot list the removed protections");
+    ck_assert_int_eq(RUN("snapshot", "restore", path, "--yes", "--keep-services"), CLI_REFUSED);
+    ck_assert_contains(err_text, "needs feature level 15");
+    ck_assert_int_eq(RUN("snapshot", "restore", path, "--yes"), CLI_DONE);
+    ck_assert_contains(err_text, "it has replaced the instances");
     ck_assert_ptr_null(strstr(err_text, "tokens"));
-    ck_assert_int_eq(RUN("snapshot", "restore", path, "--token=t"), CLI_DONE);
+    ck_assert_int_eq(RUN("snapshot", "restore", path, "--yes", "--keep-tokens"), CLI_DONE);
     ck_assert_int_eq(unlink(path), 0);
-    ck_assert_contains(err_text, "they replace the current ones");
+    ck_assert_contains(err_text, "tokens were kept");
     http_stub_stop(node);
 }
 END_TEST
@@ -301,6 +303,6 @@ void acl_tests_add(TCase *tcase)
     tcase_add_test(tcase, file_given_as_a_token_is_pointed_out);
     tcase_add_test(tcase, deleting_the_token_in_use_names_the_way_back);
     tcase_add_test(tcase, token_without_a_policy_is_said_to_grant_nothing);
-    tcase_add_test(tcase, restore_says_whose_tokens_count);
+    tcase_add_test(tcase, restore_says_what_the_previous_release_cannot_do);
     tcase_add_test(tcase, third_word_is_asked_for_explained_and_completed);
 }
