@@ -80,6 +80,6 @@ setting on || fail "cannot turn the setting on again"
 expect hidden clone "$ROOT"
 ! grep -rqe "${SECRET[old]}" -e "${SECRET[late]}" "$WORK"/d[123] || fail "a secret was stored while the setting was off"
 
-as "$ROOT" 200 PUT 1 snapshot --data-binary "@$WORK/backup"
+as "$ROOT" 200 PUT 1 'snapshot?keep-tokens=false' --data-binary "@$WORK/backup"
 expect shown clone "$ROOT"
 finish

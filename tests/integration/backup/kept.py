@@ -153,7 +153,7 @@ def test_random_restores_and_undos_replace_only_their_parts() -> None:
         for _ in range(int(setting("ROUNDS", 10))):
             model.round()
         expected = model.state()
-        for node in cluster.nodes:  # the indexes that it rebuilds must agree with those that the restores left
+        for node in cluster.nodes:  # the indexes that a start rebuilds must give the same lookups
             operator.node = node
             operator.restart()
             same(model.state(), expected, node.name)

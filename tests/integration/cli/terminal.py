@@ -60,7 +60,8 @@ def progress_is_shown_only_at_a_terminal():
                            ("snapshot save backup", r"saving .*MiB.*checking"),
                            ("snapshot restore backup --yes", r"checking .*sending .*uploaded;")):
         Terminal(*words.split(), stdout=subprocess.DEVNULL).shows(pattern + r".*\r\x1b\[K").ends()
-        assert subprocess.run([RAFTKV, *words.split()], capture_output=True, check=True).stderr == b""
+        lines = subprocess.run([RAFTKV, *words.split()], capture_output=True, check=True).stderr.split(b"\r")
+        assert lines == [b""] or (len(lines) == 1 and b"to undo this" in lines[0]), lines
 
 
 def printed_at_a_terminal(*words):
