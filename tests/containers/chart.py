@@ -229,6 +229,7 @@ def test_restore_job_prepares_the_first_volume() -> None:
 def test_open_cluster_needs_insecure() -> None:
     tls: dict[str, Any] = {"tlsSecret": "tls"}
     both = tls | {"aclSecret": "acl"}
+    values: Any
     for values in ({}, tls, {"restore": "last.rkb", "backup": {"claim": "backups"}},
                    both | {"settings": {"peer-tls": "send"}}, both | {"settings": {"acl": "auto"}},
                    both | {"settings": {"acl-default-policy": "allow"}}):

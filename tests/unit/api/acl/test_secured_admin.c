@@ -330,18 +330,16 @@ END_TEST
 
 START_TEST(asterisk_in_a_deny_rule_is_refused_unless_it_is_stored)
 {
-    static const char refusal[] = "in a deny rule for key_prefix is literal";
-    static const char path[] = "PUT acl/policy/00000000-0000-4000-8000-000000000007";
+    static const char part[] = "in a deny rule for key_prefix is literal";
+    static const char request[] = "PUT acl/policy/00000000-0000-4000-8000-000000000007";
 
-    secured_expect(ROOT_SECRET, "PUT acl/policy", "{'Name':'p','Rules':'" DENIES "'}", 500,
-                   refusal);
+    secured_expect(ROOT_SECRET, "PUT acl/policy", "{'Name':'p','Rules':'" DENIES "'}", 500, part);
     secured_do("PUT acl/policy?keep-id",
                "{'ID':'00000000-0000-4000-8000-000000000007','Name':'p','Rules':'" DENIES "'}");
-    secured_do(path, "{'Name':'renamed','Rules':'" DENIES "'}");
-    secured_do(path, "{'Name':'p','Rules':'key `certs/*.test` {policy=deny} " DENIES "'}");
-    secured_expect(ROOT_SECRET, path,
-                   "{'Name':'p','Rules':'key_prefix `c/*/d` {policy=deny} " DENIES "'}", 500,
-                   refusal);
+    secured_do(request, "{'Name':'renamed','Rules':'" DENIES "'}");
+    secured_do(request, "{'Name':'p','Rules':'key `certs/*.test` {policy=deny} " DENIES "'}");
+    secured_expect(ROOT_SECRET, request,
+                   "{'Name':'p','Rules':'key_prefix `c/*/d` {policy=deny} " DENIES "'}", 500, part);
 }
 END_TEST
 
