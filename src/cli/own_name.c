@@ -1,14 +1,18 @@
 #include "cli/own_name.h"
 
+#include <string.h>
+
 enum own_name_holder own_name_holder_of(struct boot boot, const char *notes, const char *source)
 {
-    if (*source == '\0' || boot_is_in(boot, notes)) {
+    const struct boot_notes holder = boot_notes_parse(notes);
+
+    if (*source == '\0' || boot_equal(boot, holder.boot)) {
         return OWN_NAME_HOLDER_SELF;
     }
     if (*notes == '\0') {
         return OWN_NAME_HOLDER_NONE;
     }
-    return boot_is_via(source, notes) ? OWN_NAME_HOLDER_HERE : OWN_NAME_HOLDER_ELSEWHERE;
+    return strcmp(holder.source, source) == 0 ? OWN_NAME_HOLDER_HERE : OWN_NAME_HOLDER_ELSEWHERE;
 }
 
 bool own_name_is_taken(struct own_name_facts facts)

@@ -15,10 +15,12 @@ static bool is_of_copy(const struct proxy_name *name, const char *notes)
     return strcmp(notes, name->seen) != 0 && strcmp(notes, name->sent) != 0;
 }
 
-enum proxy_name_step proxy_name_judge(struct proxy_name *name, const char *notes, const char *place,
-                                      bool is_fresh, uint64_t now_ms)
+enum proxy_name_step proxy_name_judge(struct proxy_name *name, const char *notes, bool is_fresh,
+                                      uint64_t now_ms)
 {
-    const bool is_own = boot_is_in(name->boot, notes) && (is_fresh || !is_of_copy(name, notes));
+    const struct boot_notes holder = boot_notes_parse(notes);
+    const bool is_own =
+        boot_equal(name->own.boot, holder.boot) && (is_fresh || !is_of_copy(name, notes));
 
     name->fresh_ms = is_fresh ? now_ms : name->fresh_ms;
     /* A restore can remove the check of a live holder, which needs time to register it again. */
@@ -28,14 +30,14 @@ enum proxy_name_step proxy_name_judge(struct proxy_name *name, const char *notes
     }
     if (is_own || *notes == '\0') {
         (void)snprintf(name->seen, sizeof(name->seen), "%s", notes);
-        (void)snprintf(name->sent, sizeof(name->sent), "%s%s%s", place, name->boot.id,
-                       name->boot.cookie);
+        boot_notes_format(&name->own, name->sent);
         return !is_own                          ? PROXY_NAME_CLAIM
                : strcmp(notes, name->sent) == 0 ? PROXY_NAME_RENEW
                                                 : PROXY_NAME_REWRITE;
     }
     /* Only a start or a restore explains another boot at this address. Otherwise two machines that look alike would take turns. */
-    if (is_fresh && strncmp(notes, place, strlen(place)) == 0) {
+    if (is_fresh && strcmp(holder.local, name->own.local) == 0 &&
+        strcmp(holder.source, name->own.source) == 0) {
         name->has_displaced = true;
         return PROXY_NAME_REMOVE;
     }
@@ -62,7 +64,7 @@ enum proxy_name_owner proxy_name_owner(const struct proxy_name *name, const char
     if (*notes == '\0' || *addresses->stored == '\0') {
         return PROXY_OWNER_UNKNOWN;
     }
-    if (!boot_is_via(addresses->stored, notes) ||
+    if (strcmp(boot_notes_parse(notes).source, addresses->stored) != 0 ||
         strcmp(addresses->stored, addresses->current) == 0) {
         return PROXY_OWNER_SELF;
     }

@@ -1,6 +1,6 @@
 /* name.h -- decides from the notes of PROXY_CHECK whether the proxy's name is this machine's.
  *
- * The notes are "LOCAL via SOURCE, " and then the boot. No function here does I/O. Thread: the main one. */
+ * No function here does I/O. Thread: the main one. */
 #ifndef RK_CLI_PROXY_NAME_H
 #define RK_CLI_PROXY_NAME_H
 
@@ -8,8 +8,6 @@
 #include <stdint.h>
 
 #include "cli/boot.h"
-
-enum { PROXY_NOTES_SIZE = 256 };
 
 enum proxy_name_step {
     PROXY_NAME_RENEW,   /* the check is this machine's */
@@ -19,12 +17,12 @@ enum proxy_name_step {
     PROXY_NAME_YIELD,   /* another machine has the name */
 };
 
-/* Zero-initialize it, and set `boot` and `has_file`. */
+/* Zero-initialize it, and set `own` and `has_file`. */
 struct proxy_name {
-    struct boot boot;
-    bool has_file; /* the store outlasts the process */
-    char seen[PROXY_NOTES_SIZE];
-    char sent[PROXY_NOTES_SIZE];
+    struct boot_notes own; /* the caller keeps the addresses current */
+    bool has_file;         /* the store outlasts the process */
+    char seen[BOOT_NOTES_SIZE];
+    char sent[BOOT_NOTES_SIZE];
     uint64_t fresh_ms; /* of the last call with `is_fresh` */
     uint64_t taken_ms; /* since when another machine has had the name, or 0 */
     bool
@@ -32,10 +30,10 @@ struct proxy_name {
     uint64_t held_ms;  /* when it was last seen to have it */
 };
 
-/* `notes` is "" if there is no check, and `place` is "LOCAL via SOURCE, ". `is_fresh` is true for the first call, and after a
- * restore. `now_ms` is monotonic, and not 0. */
-enum proxy_name_step proxy_name_judge(struct proxy_name *name, const char *notes, const char *place,
-                                      bool is_fresh, uint64_t now_ms);
+/* `notes` is "" if there is no check. `is_fresh` is true for the first call, and after a restore.
+ * `now_ms` is monotonic, and not 0. */
+enum proxy_name_step proxy_name_judge(struct proxy_name *name, const char *notes, bool is_fresh,
+                                      uint64_t now_ms);
 
 /* Call when the machine has got the name. Returns whether its last holder was already dead when this proxy first saw it. */
 bool proxy_name_gain(struct proxy_name *name);

@@ -6,11 +6,11 @@
 #include "cli/proxy/registrations.h"
 #include "cli/reply.h"
 
-enum { RENEW_MS = 3000, RETRY_MS = 500, READ_MS = 14000, KNOWN_MS = 10000, PLACE_SIZE = 128 };
+enum { RENEW_MS = 3000, RETRY_MS = 500, READ_MS = 14000, KNOWN_MS = 10000 };
 
 void proxy_presence_init(struct proxy_presence *presence, struct proxy *proxy)
 {
-    proxy->identity.boot = boot_read();
+    proxy->identity.own.boot = boot_read();
     *presence = (struct proxy_presence){.proxy = proxy, .epoch = UINT32_MAX};
 }
 
@@ -19,7 +19,7 @@ static void step_send(struct proxy_presence *presence, enum proxy_name_step step
                       const char *former, bool is_back)
 {
     struct proxy_errand_plan plan = {.target = "/v1/agent/check/register", .body = ""};
-    char body[PROXY_NOTES_SIZE + 128];
+    char body[BOOT_NOTES_SIZE + 128];
 
     if (step == PROXY_NAME_RENEW) {
         plan.target = "/v1/agent/check/pass/" PROXY_CHECK;
@@ -49,10 +49,11 @@ static void name_yield(struct proxy_presence *presence, const char *notes,
         proxy_name_owner(&proxy->identity, notes, addresses, now_ms);
 
     if (!proxy->store.is_by_address) {
+        const struct boot_notes other = boot_notes_parse(notes);
         cli_note(proxy->cli,
                  "another machine has the name %s, so this one goes by its address. Give one of "
-                 "them another name. The other is at %.*s",
-                 proxy->name, (int)strspn(notes, "0123456789abcdef.: via"), notes);
+                 "them another name. The other is at %s via %s",
+                 proxy->name, other.local, other.source);
         proxy_reconcile_name_lost(&proxy->store, rk_wall_ms());
     }
     if (owner != PROXY_OWNER_UNKNOWN) {
@@ -99,7 +100,7 @@ static void check_judge(struct proxy_presence *presence, const struct proxy_answ
     const char *host = proxy_answer_header(answer, PROXY_HOST_ADDRESS_HEADER);
     const struct proxy_addresses addresses = {store->source, proxy->address, host,
                                               proxy_has_address};
-    char place[PLACE_SIZE];
+    struct boot_notes *own = &proxy->identity.own;
 
     if (store->is_by_address && strcmp(source, proxy->address) != 0) {
         proxy_reconcile_doubt(store, rk_wall_ms()); /* the new address is another host */
@@ -107,12 +108,13 @@ static void check_judge(struct proxy_presence *presence, const struct proxy_answ
     }
     store->is_address_shared = strcmp(answer->local_address, source) != 0;
     (void)snprintf(proxy->address, sizeof(proxy->address), "%s", source);
-    (void)snprintf(place, sizeof(place), "%s via %s, ", answer->local_address, proxy->address);
+    (void)snprintf(own->local, sizeof(own->local), "%s", answer->local_address);
+    (void)snprintf(own->source, sizeof(own->source), "%s", source);
     proxy_reconcile_follow(store, proxy->members.cluster,
                            proxy_answer_number(answer, PROXY_RESTORED_HEADER));
     store->is_name_doubted &= presence->epoch == store->epoch; /* this read shows the restore */
     const enum proxy_name_step step =
-        proxy_name_judge(&proxy->identity, notes, place, presence->epoch != store->epoch, now_ms);
+        proxy_name_judge(&proxy->identity, notes, presence->epoch != store->epoch, now_ms);
     store->holds_name = step == PROXY_NAME_RENEW || step == PROXY_NAME_REWRITE;
     if (step == PROXY_NAME_YIELD) {
         name_yield(presence, notes, &addresses, now_ms);

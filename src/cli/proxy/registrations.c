@@ -14,7 +14,7 @@
 #include "cli/proxy/store_json.h"
 #include "cli/reply.h"
 
-enum { ID_SIZE_MAX = 1024, BOOT_SIZE = 128 };
+enum { ID_SIZE_MAX = 1024 };
 
 /* A name is not resolved, because that could block. */
 bool proxy_has_address(const char *address)
@@ -33,24 +33,19 @@ bool proxy_has_address(const char *address)
 
 /* --- the file --- */
 
-static const char *boot_of(const struct proxy *proxy, char ret[BOOT_SIZE])
-{
-    (void)snprintf(ret, BOOT_SIZE, "%s%s", proxy->identity.boot.id, proxy->identity.boot.cookie);
-    return ret;
-}
-
 /* Returns false if the file must be left alone. Its time is that of the last contact. */
 static bool file_read(struct proxy *proxy, const char *path)
 {
     struct proxy_store *store = &proxy->store;
     struct stat status;
-    char boot[BOOT_SIZE];
+    char boot[BOOT_TEXT_SIZE];
 
     if (stat(path, &status) != 0) {
         return true;
     }
     json_t *json = S_ISREG(status.st_mode) ? json_load_file(path, 0, NULL) : NULL;
-    const bool is_read = proxy_store_from_json(store, json, boot_of(proxy, boot), rk_wall_ms());
+    const bool is_read = proxy_store_from_json(
+        store, json, boot_format(proxy->identity.own.boot, boot), rk_wall_ms());
     store->contact_ms = (uint64_t)status.st_mtime * 1000;
     if (!is_read) {
         cli_note(proxy->cli,
@@ -85,10 +80,11 @@ void proxy_registrations_init(struct proxy *proxy, const char *members_file)
 void proxy_registrations_save(struct proxy *proxy)
 {
     struct proxy_store *store = &proxy->store;
-    char boot[BOOT_SIZE];
+    char boot[BOOT_TEXT_SIZE];
 
     if (proxy->saver != NULL && store->is_changed) {
-        json_t *json = proxy_store_to_json(store, proxy->name, boot_of(proxy, boot));
+        json_t *json =
+            proxy_store_to_json(store, proxy->name, boot_format(proxy->identity.own.boot, boot));
         proxy_saver_write(proxy->saver, json_dumps(json, JSON_COMPACT), store->has_new_removal);
         json_decref(json);
         store->is_changed = store->has_new_removal = false;

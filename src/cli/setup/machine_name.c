@@ -108,7 +108,7 @@ static bool choose(struct claim *claim, bool is_new, char name[RK_NODE_NAME_SIZE
 /* In a system container, commands see the container's boot ID, and the proxy in its sandbox sees the kernel's. */
 static bool is_own_check(const struct claim *claim, const char *name, const char *notes)
 {
-    return boot_is_in(boot_read(), notes) ||
+    return boot_equal(boot_read(), boot_notes_parse(notes).boot) ||
            (claim->proxy_port != 0 && own_host_proxy_has_name(claim->proxy_port, name));
 }
 

@@ -39,7 +39,7 @@ static void expect(enum own_name_holder holder, enum own_name_verdict verdict, e
 
 START_TEST(name_is_given_up_only_on_evidence_of_another_machine)
 {
-    const struct boot boot = {"boot a, network 1.", " cookie 7."};
+    const struct boot boot = boot_notes_parse(HERE OWN).boot;
     const enum own_name_holder holder = own_name_holder_of(boot, rows[_i].notes, rows[_i].source);
 
     expect(holder, OWN_NAME_NO_PROXY, rows[_i].no_proxy);

@@ -12,7 +12,7 @@
 
 static struct proxy_name name_new(void)
 {
-    return (struct proxy_name){.boot = {BOOT, " cookie 7."}};
+    return (struct proxy_name){.own = boot_notes_parse(HERE OWN)};
 }
 
 START_TEST(starting_proxy_tells_its_own_check_from_others)
@@ -33,7 +33,7 @@ START_TEST(starting_proxy_tells_its_own_check_from_others)
 
     for (size_t i = 0; i < RK_COUNT_OF(cases); i++) {
         struct proxy_name name = name_new();
-        ck_assert_msg(proxy_name_judge(&name, cases[i].notes, HERE, true, 1) == cases[i].step, "%s",
+        ck_assert_msg(proxy_name_judge(&name, cases[i].notes, true, 1) == cases[i].step, "%s",
                       cases[i].notes);
     }
 }
@@ -41,10 +41,10 @@ END_TEST
 
 START_TEST(inode_decides_without_a_cookie)
 {
-    struct proxy_name name = {.boot = {BOOT, ""}};
+    struct proxy_name name = {.own = boot_notes_parse(HERE BOOT)};
 
-    ck_assert_int_eq(proxy_name_judge(&name, HERE BOOT, HERE, true, 1), PROXY_NAME_RENEW);
-    ck_assert_int_eq(proxy_name_judge(&name, HERE "boot a, network 2.", HERE, true, 1),
+    ck_assert_int_eq(proxy_name_judge(&name, HERE BOOT, true, 1), PROXY_NAME_RENEW);
+    ck_assert_int_eq(proxy_name_judge(&name, HERE "boot a, network 2.", true, 1),
                      PROXY_NAME_REMOVE);
 }
 END_TEST
@@ -53,8 +53,8 @@ START_TEST(running_proxy_never_removes_the_check_of_a_lookalike)
 {
     struct proxy_name name = name_new();
 
-    ck_assert_int_eq(proxy_name_judge(&name, HERE OWN, HERE, true, 1), PROXY_NAME_RENEW);
-    ck_assert_int_eq(proxy_name_judge(&name, HERE "boot b.", HERE, false, 1), PROXY_NAME_YIELD);
+    ck_assert_int_eq(proxy_name_judge(&name, HERE OWN, true, 1), PROXY_NAME_RENEW);
+    ck_assert_int_eq(proxy_name_judge(&name, HERE "boot b.", false, 1), PROXY_NAME_YIELD);
 }
 END_TEST
 
@@ -62,15 +62,16 @@ START_TEST(only_one_copy_of_a_running_machine_keeps_the_name)
 {
     struct proxy_name original = name_new();
 
-    ck_assert_int_eq(proxy_name_judge(&original, "", HERE, true, 1), PROXY_NAME_CLAIM);
-    ck_assert_int_eq(proxy_name_judge(&original, HERE OWN, HERE, false, 1), PROXY_NAME_RENEW);
+    ck_assert_int_eq(proxy_name_judge(&original, "", true, 1), PROXY_NAME_CLAIM);
+    ck_assert_int_eq(proxy_name_judge(&original, HERE OWN, false, 1), PROXY_NAME_RENEW);
     struct proxy_name copy = original;
+    copy.own = boot_notes_parse(THERE OWN);
     for (int attempt = 0; attempt < 2; attempt++) { /* the first request is lost */
-        ck_assert_int_eq(proxy_name_judge(&copy, HERE OWN, THERE, false, 2), PROXY_NAME_REWRITE);
+        ck_assert_int_eq(proxy_name_judge(&copy, HERE OWN, false, 2), PROXY_NAME_REWRITE);
     }
     ck_assert_str_eq(copy.sent, THERE OWN);
-    ck_assert_int_eq(proxy_name_judge(&copy, THERE OWN, THERE, false, 3), PROXY_NAME_RENEW);
-    ck_assert_int_eq(proxy_name_judge(&original, THERE OWN, HERE, false, 3), PROXY_NAME_YIELD);
+    ck_assert_int_eq(proxy_name_judge(&copy, THERE OWN, false, 3), PROXY_NAME_RENEW);
+    ck_assert_int_eq(proxy_name_judge(&original, THERE OWN, false, 3), PROXY_NAME_YIELD);
 }
 END_TEST
 
@@ -80,11 +81,10 @@ START_TEST(successor_is_who_never_saw_the_other_renew)
 
     ck_assert(!proxy_name_gain(&name));
     for (uint64_t last_ms = 15000; last_ms <= 60000; last_ms += 45000) {
-        ck_assert_int_eq(proxy_name_judge(&name, THERE "b", HERE, false, 1000), PROXY_NAME_YIELD);
-        ck_assert_int_eq(proxy_name_judge(&name, THERE "b", HERE, false, last_ms),
-                         PROXY_NAME_YIELD);
+        ck_assert_int_eq(proxy_name_judge(&name, THERE "b", false, 1000), PROXY_NAME_YIELD);
+        ck_assert_int_eq(proxy_name_judge(&name, THERE "b", false, last_ms), PROXY_NAME_YIELD);
         /* After a cut. */
-        ck_assert(proxy_name_judge(&name, "", HERE, false, 90000) == PROXY_NAME_CLAIM);
+        ck_assert(proxy_name_judge(&name, "", false, 90000) == PROXY_NAME_CLAIM);
         ck_assert(proxy_name_gain(&name) == (last_ms == 15000));
     }
 }
@@ -120,10 +120,10 @@ START_TEST(restore_does_not_give_the_name_to_a_clone)
 {
     struct proxy_name name = name_new();
 
-    ck_assert_int_eq(proxy_name_judge(&name, THERE "b", HERE, true, 1000), PROXY_NAME_YIELD);
-    ck_assert_int_eq(proxy_name_judge(&name, "", HERE, true, 50000), PROXY_NAME_YIELD);
-    ck_assert_int_eq(proxy_name_judge(&name, "", HERE, false, 56000), PROXY_NAME_YIELD);
-    ck_assert_int_eq(proxy_name_judge(&name, "", HERE, false, 65000), PROXY_NAME_CLAIM);
+    ck_assert_int_eq(proxy_name_judge(&name, THERE "b", true, 1000), PROXY_NAME_YIELD);
+    ck_assert_int_eq(proxy_name_judge(&name, "", true, 50000), PROXY_NAME_YIELD);
+    ck_assert_int_eq(proxy_name_judge(&name, "", false, 56000), PROXY_NAME_YIELD);
+    ck_assert_int_eq(proxy_name_judge(&name, "", false, 65000), PROXY_NAME_CLAIM);
 }
 END_TEST
 
@@ -173,7 +173,7 @@ START_TEST(claim_tells_a_successor_from_a_machine_that_returns)
 
     for (size_t i = 0; i < RK_COUNT_OF(cases); i++) {
         struct proxy_name name = name_new();
-        (void)proxy_name_judge(&name, cases[i].notes, HERE, true, 1);
+        (void)proxy_name_judge(&name, cases[i].notes, true, 1);
         const bool is_elsewhere = proxy_name_is_elsewhere(&cases[i].addresses);
         ck_assert_str_eq(proxy_name_claim(&name, &cases[i].addresses),
                          is_elsewhere ? cases[i].claim : "none");
