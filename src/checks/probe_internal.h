@@ -23,6 +23,7 @@ struct probe {
     struct probe_plan plan;
     bool has_origin;
     bool is_host_origin; /* `host` and the origin are the same string */
+    bool has_moved;      /* a redirect has led to another name of this machine */
     struct target_address origin;
     char host[TARGET_NAME_SIZE];       /* host to connect to */
     struct target_addresses addresses; /* addresses of `host`; empty until resolved */

@@ -152,8 +152,7 @@ void probe_plan_done(struct probe_plan *plan)
     rk_buf_done(&plan->body);
 }
 
-const char *probe_plan_redirect(struct probe_plan *plan, uint32_t status, const char *location,
-                                const char *address)
+const char *probe_plan_redirect(struct probe_plan *plan, uint32_t status, const char *location)
 {
     if (plan->redirects_count == REDIRECTS_MAX) {
         return "stopped after 10 redirects";
@@ -163,7 +162,7 @@ const char *probe_plan_redirect(struct probe_plan *plan, uint32_t status, const 
         memcpy(plan->method, "GET", sizeof "GET");
         rk_buf_reset(&plan->body);
     }
-    const char *fault = probe_url_redirect(&plan->url, location, address);
+    const char *fault = probe_url_redirect(&plan->url, location);
     return fault == NULL && plan->url.is_tls ? plan->tls_fault : fault;
 }
 

@@ -33,9 +33,8 @@ struct probe_plan {
 const char *probe_plan_init(struct probe_plan *plan, const struct registry_record *check);
 void probe_plan_done(struct probe_plan *plan);
 
-/* Updates the plan to follow a redirect with the given HTTP status, which came from the IP `address`. */
-const char *probe_plan_redirect(struct probe_plan *plan, uint32_t status, const char *location,
-                                const char *address);
+/* Updates the plan to follow a redirect with the given HTTP status. The caller decides about its host. */
+const char *probe_plan_redirect(struct probe_plan *plan, uint32_t status, const char *location);
 /* Whether the request may be sent to a client port of this cluster. */
 bool probe_plan_is_health_request(const struct probe_plan *plan);
 

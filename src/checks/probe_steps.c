@@ -1,6 +1,8 @@
 /* probe_steps.c -- the state machine of one probe. It resolves the host once, then validates and tries
- * each address until one connects. A redirect is validated again and uses the same address, on any port. */
+ * each address until one connects. A redirect is validated again and uses the same address, on any port. Only a
+ * prober on the checked machine follows one to another address of that machine. */
 #include <errno.h>
+#include <strings.h>
 #include <sys/epoll.h>
 
 #include "base/assert.h"
@@ -111,7 +113,7 @@ static void forbid(struct probe *probe, const struct target_address *address, co
     rk_ip_write(address->bytes, host);
     probe_endpoint_write(host, probe->plan.url.port, endpoint);
     /* A service that redirects to a forbidden port has failed its check. As "not run", it would never be deregistered. */
-    const bool is_redirected = probe->plan.url.port != probe->plan.first_port;
+    const bool is_redirected = probe->has_moved || probe->plan.url.port != probe->plan.first_port;
     if (is_redirected) {
         end(probe, PROBE_ANSWERED, not_followed);
     }
@@ -244,7 +246,9 @@ static void address_try(struct probe *probe)
     };
     const enum target_verdict verdict = probe_rules_validate(&probe->prober->rules, target);
 
-    if (verdict == TARGET_NOT_LISTED && is_local) {
+    if (probe->has_moved && !is_nearby) {
+        forbid(probe, &target.address, "it is on another machine");
+    } else if (verdict == TARGET_NOT_LISTED && is_local) {
         forbid(probe, &target.address,
                "this is neither the proxy's machine nor one of its containers, and the proxy's "
                "--check-targets does not list it");
@@ -297,12 +301,23 @@ void probe_resolved(struct probe *probe, const struct resolver_answer *answer)
 
 static void redirect(struct probe *probe, const char *location)
 {
+    const struct target_address answered = probe->transfer->address;
+    const bool is_local = probe->prober->options.is_nearby != NULL;
+    const bool is_here = is_local && connector_is_local(&answered);
+    const char *host = probe->plan.url.host;
+    char before[sizeof probe->plan.url.host];
     char address[RK_IP_TEXT_SIZE];
     char masked[PROBE_TARGET_SIZE];
 
-    rk_ip_write(probe->transfer->address.bytes, address);
-    const char *fault =
-        probe_plan_redirect(&probe->plan, probe->transfer->answer.status, location, address);
+    memcpy(before, host, sizeof before);
+    rk_ip_write(answered.bytes, address);
+    const char *fault = probe_plan_redirect(&probe->plan, probe->transfer->answer.status, location);
+    /* A container means itself by localhost, and must not make its machine fetch from the machine's own ports. */
+    const bool is_same = strcasecmp(host, before) == 0 || strcasecmp(host, address) == 0 ||
+                         (is_local && !is_here && target_host_is_loopback(host));
+    if (fault == NULL && !is_same && !is_here) {
+        fault = "another host is forbidden, whatever check-targets lists";
+    }
     if (fault != NULL) {
         report(probe, PROBE_ANSWERED, not_followed);
         probe_output_append(&probe->output, fault);
@@ -310,7 +325,12 @@ static void redirect(struct probe *probe, const char *location)
         probe_output_append(&probe->output,
                             registry_target_mask(rk_bytes_of(location), masked, sizeof masked));
     }
-    probe->addresses = (struct target_addresses){.count = 1, .at = {probe->transfer->address}};
+    probe->addresses = (struct target_addresses){.count = 1, .at = {answered}};
+    if (fault == NULL && !is_same) {
+        probe->has_moved = true;
+        probe->addresses.count = 0;
+        host_choose(probe, rk_bytes_of(address));
+    }
     probe->tried_count = 0;
     enter(probe, fault != NULL ? PROBE_ENDED : PROBE_READY);
 }

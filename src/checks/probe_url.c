@@ -1,10 +1,10 @@
 #include "checks/probe_url.h"
 
 #include <stdio.h>
-#include <strings.h>
 
 #include "base/assert.h"
 #include "base/text/parse.h"
+#include "registry/record.h"
 
 static const char *fault_of(CURLUcode code)
 {
@@ -55,6 +55,15 @@ static const char *parts_read(struct probe_url *url)
 
 const char *probe_url_set(struct probe_url *url, const char *text)
 {
+    char filled[REGISTRY_TEXT_SIZE_MAX + sizeof "localhost"];
+    const char *host = text + strcspn(text, ":/?");
+
+    /* Programs in Go put their listening address, such as ":8080", into the URL. libcurl needs a host. */
+    if (strncmp(host, "://:", strlen("://:")) == 0 && strlen(text) <= REGISTRY_TEXT_SIZE_MAX) {
+        (void)snprintf(filled, sizeof filled, "%.*s://localhost%s", (int)(host - text), text,
+                       host + strlen("://"));
+        text = filled;
+    }
     if (url->parsed == NULL) {
         url->parsed = curl_url();
         RK_ASSERT(url->parsed != NULL);
@@ -74,23 +83,19 @@ const char *probe_url_set_endpoint(struct probe_url *url, const char *endpoint, 
         strpbrk(endpoint, "/?#@") != NULL || strlen(endpoint) >= PROBE_ENDPOINT_SIZE) {
         return "the address must be HOST:PORT";
     }
-    (void)snprintf(text, sizeof text, "%s://%s%s%s", is_tls ? "https" : "http",
-                   colon == endpoint ? "localhost" : "", endpoint, path);
+    (void)snprintf(text, sizeof text, "%s://%s%s", is_tls ? "https" : "http", endpoint, path);
     return probe_url_set(url, text);
 }
 
-const char *probe_url_redirect(struct probe_url *url, const char *location, const char *address)
+const char *probe_url_redirect(struct probe_url *url, const char *location)
 {
-    const struct probe_url before = *url;
+    const bool was_tls = url->is_tls;
     const char *fault = probe_url_set(url, location);
 
     if (fault != NULL) {
         return fault;
     }
-    if (strcasecmp(url->host, before.host) != 0 && strcasecmp(url->host, address) != 0) {
-        return "another host is forbidden, whatever check-targets lists";
-    }
-    return before.is_tls && !url->is_tls ? "it would go on without TLS" : NULL;
+    return was_tls && !url->is_tls ? "it would go on without TLS" : NULL;
 }
 
 void probe_url_done(struct probe_url *url)

@@ -21,8 +21,8 @@ const char *probe_url_set(struct probe_url *url, const char *text);
 /* Builds the URL from HOST:PORT. An empty HOST means localhost. */
 const char *probe_url_set_endpoint(struct probe_url *url, const char *endpoint, bool is_tls,
                                    const char *path);
-/* Rejects a redirect from https to http, or to a host other than the URL's and its `address`. */
-const char *probe_url_redirect(struct probe_url *url, const char *location, const char *address);
+/* Rejects a redirect from https to http. */
+const char *probe_url_redirect(struct probe_url *url, const char *location);
 void probe_url_done(struct probe_url *url);
 
 bool probe_url_is_health_request(const struct probe_url *url, const char *method);

@@ -73,10 +73,16 @@ uint64_t check_definition_hash(const struct registry_item *check)
     return hash;
 }
 
-/* An empty output also means new: results always have one, and catalog/register clears it on replacement. */
+/* Results always have an output, and catalog/register clears it on replacement. A probed check of the agent API has none before its
+ * first result, so its indexes, which a restore makes equal, do not count. */
 bool check_is_new(const struct registry_item *check)
 {
-    return check->modify_index == check->create_index || !has(check, REGISTRY_CHECK_OUTPUT);
+    const bool may_start_with_output =
+        check_kind_of(check) != CHECK_PROBED ||
+        registry_number(&check->record, REGISTRY_CHECK_SHOWS_DEFINITION) != 0;
+
+    return !has(check, REGISTRY_CHECK_OUTPUT) ||
+           (may_start_with_output && check->modify_index == check->create_index);
 }
 
 bool check_result_is_urgent(const struct registry_item *check, enum registry_status status,

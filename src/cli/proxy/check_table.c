@@ -12,7 +12,10 @@
 enum {
     PAUSE_MS = 250,  /* between two runs of a check that keeps changing */
     RETRY_MS = 3000, /* after a run whose result is useless, or has not reached the catalog */
+    REPORT_SIZE = 256 << 10, /* at which a report is full; a member reads 512 KiB of this request */
 };
+
+#define GONE_TEXT "The target is no longer on this machine: "
 
 static void check_free(struct proxy_check *check)
 {
@@ -59,6 +62,7 @@ static void check_follow(struct proxy_check *check, struct rk_bytes bytes)
     if (is_redefined) {
         check->streak = (struct check_streak){.failures = 0};
         check->output_due_ms = 0;
+        check->has_run = false;
     }
     if (is_redefined || check->status != registry_check_status(&listed->item) ||
         check->news.size > 0 || listed->is_awaited || check_is_new(&listed->item)) {
@@ -118,7 +122,8 @@ struct proxy_check *proxy_check_table_next(const struct proxy_check_table *table
 void proxy_check_table_report(struct proxy_check_table *table, struct rk_bytes node,
                               struct rk_buf *items)
 {
-    for (uint32_t i = 0, count = 0; i < table->count && count < REGISTRY_REPORT_ITEMS_MAX; i++) {
+    for (uint32_t i = 0, count = 0;
+         i < table->count && count < REGISTRY_REPORT_ITEMS_MAX && items->size < REPORT_SIZE; i++) {
         struct proxy_check *check = table->at[i];
         if (check->news.size > 0) {
             registry_report_put(
@@ -142,13 +147,33 @@ void proxy_check_begin(struct proxy_check *check, uint64_t now_ms)
     check->due_ms = now_ms + check_interval_ms(&check->listed.item);
 }
 
+/* An address that the check has used becomes forbidden when it leaves the machine, as a container's does with its bridge. That is
+ * a failure of the target. The stored output carries the finding across a restart of the proxy. Returns what precedes the output. */
+static const char *result_judge(struct proxy_check *check, const struct probe_result *result)
+{
+    const struct rk_bytes stored = registry_check_output(&check->listed.item.record);
+    const struct rk_bytes gone = rk_bytes_of(GONE_TEXT);
+
+    if (result->connection != PROBE_FORBIDDEN && result->connection != PROBE_INVALID) {
+        check->has_run = true;
+        check->address = result->address;
+        return "";
+    }
+    const bool was_here = check->has_run
+                              ? memcmp(check->address.bytes, result->address.bytes, RK_IP_SIZE) == 0
+                              : rk_bytes_has_prefix(stored, gone) &&
+                                    rk_bytes_equal((struct rk_bytes){stored.data + gone.size,
+                                                                     stored.size - gone.size},
+                                                   result->output);
+    return was_here && result->connection == PROBE_FORBIDDEN ? GONE_TEXT : REGISTRY_NOT_RUN_TEXT;
+}
+
 /* These are the rules of checks/results.c, without the confirmation by a second member. */
 static bool result_take(struct proxy_check *check, const struct probe_result *result,
                         uint64_t now_ms)
 {
     const struct registry_item *item = &check->listed.item;
-    const bool is_run =
-        result->connection != PROBE_FORBIDDEN && result->connection != PROBE_INVALID;
+    const char *preface = result_judge(check, result);
     enum registry_status status = result->status;
     const bool is_awaited = check->listed.is_awaited && status != REGISTRY_CRITICAL;
 
@@ -158,7 +183,7 @@ static bool result_take(struct proxy_check *check, const struct probe_result *re
     }
     check->status = status;
     rk_buf_reset(&check->news);
-    rk_buf_append_text(&check->news, is_run ? "" : REGISTRY_NOT_RUN_TEXT);
+    rk_buf_append_text(&check->news, preface);
     rk_buf_append(&check->news, result->output.data,
                   rk_utf8_prefix_size(result->output.data, result->output.size,
                                       REGISTRY_TEXT_SIZE_MAX - (uint32_t)check->news.size));

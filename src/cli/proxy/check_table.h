@@ -17,6 +17,8 @@ struct proxy_check {
     bool is_running;
     bool is_outdated; /* the check has changed during the run */
     bool is_removed;  /* it has left the table, and is freed when the run ends */
+    bool has_run;     /* with this definition, at `address` */
+    struct target_address address;
     struct check_streak streak;
     enum registry_status status; /* after the last result */
     struct rk_buf news;          /* the output to report; empty if there is none */
@@ -34,7 +36,7 @@ void proxy_check_table_follow(struct proxy_check_table *table, struct rk_bytes l
                               uint64_t now_ms);
 /* Returns the idle check that is due first, or NULL. */
 struct proxy_check *proxy_check_table_next(const struct proxy_check_table *table);
-/* Moves up to REGISTRY_REPORT_ITEMS_MAX results into a report. One that is lost is not repeated; the check runs again instead. */
+/* Moves as many results into a report as a member accepts. One that is lost is not repeated; the check runs again instead. */
 void proxy_check_table_report(struct proxy_check_table *table, struct rk_bytes node,
                               struct rk_buf *items);
 

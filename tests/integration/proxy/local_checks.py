@@ -45,7 +45,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
         super().setup()
 
     def do_GET(self) -> None:
-        self.send_response(self.server.status)
+        location = self.path.partition("?to=")[2]
+        self.send_response(302 if location else self.server.status)
+        self.send_header("Location", location)
         self.end_headers()
 
     def log_message(self, *_: object) -> None:
@@ -184,6 +186,48 @@ def test_the_proxy_reaches_its_machine_and_its_containers_and_nothing_else() -> 
         same(set(public.callers), {"10.0.0.20"})
         world.start(LOCAL, "--check-targets=10.0.0.30")
         world.wait_for("container", "loopback", "neighbor", "path", "public")
+
+
+def test_a_redirect_stays_on_the_machine_or_in_its_container() -> None:
+    with World() as world:
+        world.machine.shell("ip link add docker0 up type bridge && ip address add 172.17.0.1/24 dev docker0")
+        Namespace(world, world.machine.shell, "docker0", "172.17.0.2").run(Server, "172.17.0.2", 80)
+        neighbor = Namespace(world, shell, "switch", "10.0.0.30").run(Server, "10.0.0.30", 80)
+        world.serve("127.0.0.1", 81)
+        world.serve("10.0.0.20", 82)
+        private = world.serve("127.0.0.1", 83)
+        world.start(LOCAL, "--check-targets=10.0.0.30")
+        world.register("name", "http://127.0.0.1:81/?to=http://localhost:81/")
+        world.register("inward", "http://10.0.0.20:82/?to=http://localhost:81/")
+        world.register("outward", "http://:81/?to=http://10.0.0.20:82/")
+        world.register("container", "http://172.17.0.2/?to=http://localhost/")
+        world.register("escape", "http://172.17.0.2/?to=http://localhost:83/")
+        world.register("neighbor", "http://:81/?to=http://10.0.0.30/")
+        world.register("proxy", f"http://10.0.0.20:82/?to=http://{world.proxy.client}/v1/kv/a")
+        world.wait_for("container", "inward", "name", "outward")
+        world.wait_for_output("escape", "connection refused (dialed 172.17.0.2:83)")
+        for name in "neighbor", "proxy":
+            world.wait_for_output(name, "redirect not followed")
+        same((private.callers, neighbor.callers), ([], []))
+
+
+def test_a_container_whose_bridge_is_gone_has_failed() -> None:
+    with World() as world:
+        world.machine.shell("ip link add docker0 up type bridge && ip address add 172.17.0.1/24 dev docker0")
+        Namespace(world, world.machine.shell, "docker0", "172.17.0.2").run(Server, "172.17.0.2", 80)
+        server = world.serve("127.0.0.1", 81)
+        world.start(LOCAL)
+        world.register("container", "http://172.17.0.2/")
+        world.register("other", "http://:81/")
+        world.wait_for("container", "other")
+        world.machine.shell("ip link delete docker0")
+        world.wait_for_output("container", "no longer on this machine")
+        before = world.check("container")
+        world.start(LOCAL)
+        server.wait_for_probes(4)
+        same(world.check("container"), before, "after a restart of the proxy")
+        world.register("container", "http://172.18.0.2/")
+        world.wait_for_output("container", "This check is not run")
 
 
 def test_a_bridge_that_leads_to_other_machines_has_no_containers() -> None:

@@ -1,5 +1,6 @@
 /* When the proxy runs a local check, and which results it reports. */
 #include <stdio.h>
+#include <string.h>
 
 #include "cli/proxy/check_table.h"
 #include "registry/report.h"
@@ -215,6 +216,52 @@ START_TEST(rollout_gets_a_success_that_changes_nothing)
 }
 END_TEST
 
+START_TEST(restored_check_keeps_its_result_and_its_threshold)
+{
+    for (uint32_t i = 0; i < CHECKS_COUNT; i++) {
+        rows[i].index = 1; /* its create index */
+        rows[i].failures = 2;
+    }
+    list();
+    (void)run(REGISTRY_PASSING, "ok");
+    ck_assert_uint_eq(report(true), 0);
+    ck_assert_uint_eq(run(REGISTRY_CRITICAL, "down"), INTERVAL_MS);
+    ck_assert_uint_eq(report(true), 0);
+}
+END_TEST
+
+START_TEST(long_outputs_are_split_into_reports_that_a_member_reads)
+{
+    enum { COUNT = 200, BODY_SIZE_MAX = 512 << 10 };
+    char output[REGISTRY_TEXT_SIZE_MAX + 1] = "";
+    struct registry_report item;
+    struct rk_buf bytes;
+    uint32_t count = 0;
+    char id[16];
+
+    memset(output, 'x', REGISTRY_TEXT_SIZE_MAX);
+    rk_buf_init(&bytes, UINT32_MAX);
+    for (uint32_t i = 0; i < COUNT; i++) {
+        (void)snprintf(id, sizeof(id), "%03u", i);
+        registry_local_check_put(
+            &bytes, &(struct registry_local_check){
+                        .item = {.id = rk_bytes_of(id), .record = {.kind = REGISTRY_CHECK}}});
+    }
+    proxy_check_table_follow(&table, rk_buf_bytes(&bytes), now_ms);
+    (void)run(REGISTRY_CRITICAL, output);
+    do {
+        rk_buf_reset(&bytes);
+        proxy_check_table_report(&table, rk_bytes_of("m"), &bytes);
+        ck_assert_uint_le(bytes.size, BODY_SIZE_MAX);
+        for (struct rk_bytes rest = rk_buf_bytes(&bytes); registry_report_next(&rest, &item);) {
+            count++;
+        }
+    } while (bytes.size > 0);
+    ck_assert_uint_eq(count, COUNT);
+    rk_buf_done(&bytes);
+}
+END_TEST
+
 TEST_SUITE(proxy_checks)
 {
     tcase_add_checked_fixture(tcase, setup, teardown);
@@ -222,6 +269,8 @@ TEST_SUITE(proxy_checks)
     tcase_add_test(tcase, changing_output_is_reported_every_five_minutes);
     tcase_add_test(tcase, new_standby_is_reported_although_it_was_critical);
     tcase_add_test(tcase, failures_are_counted_across_listings_but_not_across_definitions);
+    tcase_add_test(tcase, restored_check_keeps_its_result_and_its_threshold);
+    tcase_add_test(tcase, long_outputs_are_split_into_reports_that_a_member_reads);
     tcase_add_test(tcase, lost_result_makes_the_check_run_again_early);
     tcase_add_test(tcase, recovery_during_an_outage_withdraws_the_failure);
     tcase_add_test(tcase, result_of_a_changed_or_removed_check_is_discarded);
