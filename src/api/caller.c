@@ -76,13 +76,27 @@ void caller_address(const struct api_call *call, uint8_t address[RK_IP_SIZE])
     }
 }
 
+/* A proxy that names its own address or a loopback address has the client on its machine. */
 bool caller_is_behind_unlisted_proxy(const struct api_call *call)
 {
     const struct http_request *request = call->request;
+    const char *list = NULL;
+    uint8_t client[RK_IP_SIZE];
+    char text[RK_IP_TEXT_SIZE];
 
-    return !rk_networks_have(&call->options->trusted_proxies, request->peer) &&
-           (http_request_header(request, "X-Forwarded-For") != NULL ||
-            http_request_header(request, "Forwarded") != NULL);
+    if (rk_networks_have(&call->options->trusted_proxies, request->peer)) {
+        return false;
+    }
+    for (uint32_t i = 0; i < request->headers_count; i++) {
+        list = is_forwarded_for(request->headers[i].name) ? request->headers[i].value : list;
+    }
+    size_t size = list != NULL ? strlen(list) : 0;
+    if (list == NULL || !entry_parse(last_take(list, &size), client)) {
+        return list != NULL || http_request_header(request, "Forwarded") != NULL;
+    }
+    rk_ip_write(client, text);
+    return size > 0 || (memcmp(client, request->peer, RK_IP_SIZE) != 0 &&
+                        !rk_host_is_loopback(rk_bytes_of(text)));
 }
 
 void caller_text(const struct api_call *call, char ret[RK_IP_TEXT_SIZE])

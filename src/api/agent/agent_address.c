@@ -4,6 +4,7 @@
 
 #include "api/access.h"
 #include "api/answer.h"
+#include "api/caller.h"
 #include "base/array.h"
 #include "base/assert.h"
 #include "base/le.h"
@@ -90,6 +91,19 @@ bool agent_service_replace(struct registration *registration, struct registry_re
            record_fault(registration->response, field, "is too long");
 }
 
+/* Only a member, and a node from the catalog API, have an address that does not come from the request. */
+static bool would_get_balancers_address(const struct api_call *call, struct rk_bytes name)
+{
+    struct registry_item node;
+    struct sm_node member;
+
+    return caller_is_behind_unlisted_proxy(call) &&
+           (call->parameters.host == NULL ||
+            !(sm_node_get(call->root, name, &member) ||
+              (registry_get(&call->root->registry, REGISTRY_NODE, name, rk_bytes_of(""), &node) &&
+               registry_number(&node.record, REGISTRY_NODE_IS_HOST) == 0)));
+}
+
 bool agent_address_default(const struct api_call *call, struct registration *registration)
 {
     const struct api_access *access = call->access;
@@ -102,17 +116,30 @@ bool agent_address_default(const struct api_call *call, struct registration *reg
     };
     struct registry_record service;
     struct sm_node member;
+    const bool is_legal = registry_record_read(REGISTRY_SERVICE, it.service_record, &service);
 
+    RK_ASSERT(is_legal); /* validated during parsing */
+    if (registry_text(&service, REGISTRY_SERVICE_ADDRESS).size > 0) {
+        return true;
+    }
+    if (would_get_balancers_address(call, it.node)) {
+        char balancer[RK_IP_TEXT_SIZE];
+        caller_text(call, balancer);
+        answer_text_begin(registration->response, 400);
+        rk_buf_printf(
+            &registration->response->body,
+            "Missing Address: this request came through the proxy or load balancer at %s, "
+            "and the instance would get that address. Give the instance an Address, or "
+            "add the balancer to trusted-proxies",
+            balancer);
+        return false;
+    }
     if (access == NULL || acl_allows(&access->token.rights, ACL_NODE, it.node, ACL_WRITE) ||
         sm_node_get(access->root, it.node, &member) ||
         !registry_defines_node(&access->root->registry, &it)) {
         return true;
     }
-    const bool is_legal = registry_record_read(REGISTRY_SERVICE, it.service_record, &service);
-    RK_ASSERT(is_legal); /* validated during parsing */
-    if (registry_text(&service, REGISTRY_SERVICE_ADDRESS).size == 0) {
-        service.fields[REGISTRY_SERVICE_ADDRESS] = rk_bytes_of(registration->origin);
-    }
+    service.fields[REGISTRY_SERVICE_ADDRESS] = rk_bytes_of(registration->origin);
     return agent_service_replace(registration, &service, "Address");
 }
 

@@ -8,7 +8,7 @@
 
 /* A service without an address moves its host to the caller's address, which needs node:write. If the caller lacks
  * that permission, this gives the address to the instance instead, as the caller could have done itself. Returns false,
- * with an error response, if the record becomes too large. */
+ * with an error response, if the record becomes too large, or if the caller's address is that of a load balancer. */
 bool agent_address_default(const struct api_call *call, struct registration *registration);
 
 /* Defaults lan_ipv4 and wan_ipv4 to the service's address if that is IPv4, and likewise for IPv6. Returns

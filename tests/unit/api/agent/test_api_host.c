@@ -455,7 +455,7 @@ START_TEST(caller_behind_a_trusted_proxy_is_whom_it_names)
                                     &harness.options.trusted_proxies));
         for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
             field.value = cases[i].forwarded;
-            does(REGISTER, "{\"name\":\"web\"}");
+            does(REGISTER, "{\"name\":\"web\",\"address\":\"web.test\"}");
             (void)snprintf(part, sizeof(part), "\"Node\":\"%s\"",
                            is_trusted ? cases[i].node : "10.1.1.1");
             ck_assert_msg(get_has("/v1/catalog/service/web", part), "%s", harness.answer.body);

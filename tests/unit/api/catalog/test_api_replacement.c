@@ -57,11 +57,39 @@ END_TEST
 START_TEST(proxy_is_not_blamed_if_it_is_trusted_or_the_host_is_named)
 {
     with_header("X-Forwarded-For", "10.0.1.1");
-    expect_warnings(REGISTER "?node=a", "{`Name`:`web`,`ID`:`w`,`Port`:1}", false, false);
-    expect_warnings(REGISTER "?node=a", "{`Name`:`web`,`ID`:`w`,`Port`:2}", false, false);
+    expect_warnings(REGISTER "?node=a", "{`Name`:`web`,`ID`:`w`,`Address`:`a.test`}", false, false);
+    expect_warnings(REGISTER "?node=a", "{`Name`:`web`,`ID`:`w`,`Address`:`b.test`}", false, false);
     ck_assert(rk_networks_parse("10.0.0.9", &harness.options.trusted_proxies));
     expect_warnings(REGISTER, "{`Name`:`web`,`ID`:`w`,`Port`:1}", false, false);
     expect_warnings(REGISTER, "{`Name`:`web`,`ID`:`w`,`Port`:2}", false, false);
+}
+END_TEST
+
+static const struct {
+    const char *name, *value, *query;
+    uint32_t status;
+} relayed[] = {
+    {"X-Forwarded-For", "10.0.1.1", "", 400},
+    {"Forwarded", "for=10.0.1.1", "", 400},
+    {"X-Forwarded-For", "10.0.1.1", "?node=new", 400},
+    {"X-Forwarded-For", "10.0.1.1, 127.0.0.1", "", 400},
+    {"X-Forwarded-For", "unknown", "", 400},
+    {"X-Forwarded-For", "10.0.1.1", "?node=defined", 200},
+    /* The client is on the balancer's machine. */
+    {"X-Forwarded-For", "127.0.0.1", "", 200},
+    {"X-Forwarded-For", "10.0.0.9:51234", "", 200},
+};
+
+START_TEST(instance_does_not_get_the_address_of_an_unlisted_balancer)
+{
+    expect_warnings("/v1/catalog/register", "{`Node`:`defined`,`Address`:`10.0.1.1`}", false,
+                    false);
+    with_header(relayed[_i].name, relayed[_i].value);
+    const struct answer *response =
+        put(quoted(REGISTER "%s", relayed[_i].query), "{\"Name\":\"web\",\"Port\":80}");
+    ck_assert_uint_eq(response->status, relayed[_i].status);
+    ck_assert(relayed[_i].status == 200 || strstr(response->body, PROXY) != NULL);
+    ck_assert(get_has("/v1/catalog/services", "web") == (relayed[_i].status == 200));
 }
 END_TEST
 
@@ -109,6 +137,8 @@ TEST_SUITE(api_replacement)
     tcase_add_test(tcase, instance_without_an_id_is_warned_only_if_it_listens_elsewhere);
     tcase_add_loop_test(tcase, unlisted_proxy_is_named_when_its_clients_collide, 0, 2);
     tcase_add_test(tcase, proxy_is_not_blamed_if_it_is_trusted_or_the_host_is_named);
+    tcase_add_loop_test(tcase, instance_does_not_get_the_address_of_an_unlisted_balancer, 0,
+                        sizeof(relayed) / sizeof(relayed[0]));
     tcase_add_loop_test(tcase, check_of_another_host_is_warned, 0,
                         sizeof(targets) / sizeof(targets[0]));
     tcase_add_test(tcase, catalog_registration_without_an_id_is_warned);
