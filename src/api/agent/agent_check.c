@@ -5,14 +5,23 @@
 #include "api/access.h"
 #include "api/answer.h"
 #include "base/assert.h"
+#include "base/equal.h"
 #include "base/text/parse.h"
 #include "registry/check.h"
+#include "statemachine/apps/rollout.h"
 
 enum { SEARCHED_HOSTS_MAX = 1024 }; /* no index leads from an ID to its hosts */
 
 static bool has(const struct registry_record *check, uint8_t tag)
 {
     return registry_text(check, tag).data != NULL;
+}
+
+static bool text_pick(const struct rk_json_value *body, const char *name, const char *other_name,
+                      struct rk_json_value *ret)
+{
+    *ret = record_pick(body, name, other_name);
+    return ret->kind != RK_JSON_NULL && ret->text.size > sizeof("\"\"") - 1;
 }
 
 static bool invalid(struct http_response *response, const char *why)
@@ -86,14 +95,64 @@ static bool check_admit(const struct registration *registration, struct registry
                                            : is_spoken_here(check, response);
 }
 
+/* Whether the instance is registered with a passing check and no critical one, and stays where it is. During a rollout, a status
+ * that no result has set would count as evidence for the new version. */
+static bool is_known_healthy(const struct registration *registration, struct rk_bytes id)
+{
+    static const uint8_t place[] = {REGISTRY_SERVICE_NAME, REGISTRY_SERVICE_ADDRESS,
+                                    REGISTRY_SERVICE_PORT};
+    const struct registry_root *root = &registration->root->registry;
+    struct registry_record service;
+    struct registry_item instance;
+    struct registry_walk walk;
+    bool has_passing = false;
+
+    if (!registry_get(root, REGISTRY_SERVICE, rk_buf_bytes(&registration->node), id, &instance) ||
+        sm_app_instance_is_switching(registration->root, &instance)) {
+        return false;
+    }
+    if (registration->service_id.size > 0 &&
+        registry_record_read(REGISTRY_SERVICE, rk_buf_bytes(&registration->service_record),
+                             &service)) {
+        for (size_t i = 0; i < sizeof(place); i++) {
+            if (!rk_bytes_equal(service.fields[place[i]], instance.record.fields[place[i]])) {
+                return false;
+            }
+        }
+    }
+    registry_walk_checks(&walk, root, instance.node, id);
+    for (struct registry_item check; registry_walk_next(&walk, &check);) {
+        if (registry_check_is_vital(&check) && registry_check_status(&check) == REGISTRY_CRITICAL) {
+            return false;
+        }
+        has_passing |= registry_check_status(&check) == REGISTRY_PASSING;
+    }
+    return has_passing;
+}
+
+/* The first result of a check counts at once, whatever its thresholds. A check that exists keeps its status. */
+void agent_check_presume(const struct registration *registration, struct registry_record *check)
+{
+    static const uint8_t passing = REGISTRY_PASSING;
+
+    if (registry_check_connects(check) && !registry_check_is_script(check) &&
+        is_known_healthy(registration, registry_text(check, REGISTRY_CHECK_SERVICE_ID))) {
+        check->fields[REGISTRY_CHECK_STATUS] = (struct rk_bytes){&passing, 1};
+    }
+}
+
 bool agent_check_take(struct registration *registration, const struct rk_json_value *check,
                       const struct registration_check *with)
 {
     struct registry_record record;
+    struct rk_json_value status;
 
     if (!registration_parse_check(registration, check, with, &record) ||
         !check_admit(registration, &record)) {
         return false;
+    }
+    if (!text_pick(check, "Status", NULL, &status)) {
+        agent_check_presume(registration, &record);
     }
     registration_add_check(registration, rk_buf_bytes(&registration->check_id), &record);
     return true;
@@ -152,13 +211,6 @@ void agent_locate(struct api_call *call, struct caller *caller, enum registry_ki
         !registry_get(&call->root->registry, kind, host_name(&caller->host), id, &item)) {
         agent_other_host_hint(call, call->root, kind, id, " ", &call->prepared_body);
     }
-}
-
-static bool text_pick(const struct rk_json_value *body, const char *name, const char *other_name,
-                      struct rk_json_value *ret)
-{
-    *ret = record_pick(body, name, other_name);
-    return ret->kind != RK_JSON_NULL && ret->text.size > sizeof("\"\"") - 1;
 }
 
 void agent_machine_take(struct api_call *call, struct caller *caller,

@@ -12,6 +12,9 @@
 bool agent_check_take(struct registration *registration, const struct rk_json_value *check,
                       const struct registration_check *with);
 
+/* Lets a new HTTP, TCP or gRPC check, for which no Status was given, start as passing if its instance is healthy. */
+void agent_check_presume(const struct registration *registration, struct registry_record *check);
+
 /* Parses the checks of a service registration. If there are none, check-by-default may add one. */
 bool agent_service_checks_take(struct registration *registration, const struct rk_json_value *body);
 

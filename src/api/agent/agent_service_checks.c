@@ -134,6 +134,7 @@ static void tcp_check_add(struct registration *registration, const struct number
         registry_put_text(&writer, REGISTRY_CHECK_TCP, target) &&
         registry_record_read(REGISTRY_CHECK, rk_buf_bytes(&record), &check);
     RK_ASSERT(fits);
+    agent_check_presume(registration, &check);
     registration_add_check(registration, rk_buf_bytes(&numbering->id), &check);
     rk_buf_done(&record);
 }

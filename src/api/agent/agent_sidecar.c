@@ -80,6 +80,7 @@ static bool sidecar_take(struct registration *sidecar, const struct registration
         return record_fault(sidecar->response, "SidecarService",
                             "must be an object without ID and Name");
     }
+    sidecar->root = parent->root;
     sidecar->options = parent->options;
     memcpy(sidecar->origin, parent->origin, sizeof(sidecar->origin));
     if (!service_take(sidecar, parent, given) || !agent_service_checks_take(sidecar, given)) {

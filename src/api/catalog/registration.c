@@ -48,6 +48,7 @@ void registration_set_caller(struct registration *registration, const struct api
                              const struct caller *caller)
 {
     registration->options = call->options;
+    registration->root = call->root;
     memcpy(registration->origin, caller->address, strlen(caller->address) + 1);
 }
 

@@ -24,12 +24,14 @@ struct registration {
     struct rk_buf checks;
     struct rk_buf check_id; /* these two: the check that was parsed last */
     struct rk_buf check_record;
-    bool is_of_catalog;                /* from catalog/register or a transaction */
-    bool is_kept;                      /* of a maintenance check: registry/kept.h */
-    bool has_default_id;               /* the service has no ID in the JSON */
-    bool is_local;                     /* from a proxy that runs local checks */
-    bool has_heartbeat;                /* its first check is not in the JSON */
-    const struct api_options *options; /* set, like `origin`, by registration_set_caller() */
+    bool is_of_catalog;  /* from catalog/register or a transaction */
+    bool is_kept;        /* of a maintenance check: registry/kept.h */
+    bool has_default_id; /* the service has no ID in the JSON */
+    bool is_local;       /* from a proxy that runs local checks */
+    bool has_heartbeat;  /* its first check is not in the JSON */
+    const struct sm_root *root;
+    const struct api_options
+        *options; /* set, like `root` and `origin`, by registration_set_caller() */
     char origin[RK_ADDRESS_SIZE_MAX + 1];
 };
 

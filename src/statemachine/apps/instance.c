@@ -265,6 +265,14 @@ bool sm_app_is_proving(const struct sm_root *root, const struct sm_app_report *r
            sm_app_version_has_id(root, report->app, assignment->number, &report->applied);
 }
 
+bool sm_app_instance_is_switching(const struct sm_root *root, const struct registry_item *instance)
+{
+    struct sm_app_report report;
+
+    return sm_app_report_get(root, instance->node, instance->id, &report) &&
+           sm_app_assignment_get(root, &report).progress == SM_APP_SWITCHING;
+}
+
 /* Only a check result makes an instance ready. So one more is needed if something else has completed the evidence, such
  * as the removal of a failing check. */
 bool sm_app_awaits_check(const struct sm_root *root, const struct registry_item *check)

@@ -299,6 +299,8 @@ void sm_app_instance_read(const struct sm_root *root, const struct sm_app *app,
                           const struct sm_rollout *rollout, const struct registry_item *item,
                           struct sm_app_instance *ret);
 
+/* Whether the instance of a service belongs to an app, and has yet to prove the version that it was assigned. */
+bool sm_app_instance_is_switching(const struct sm_root *root, const struct registry_item *instance);
 /* Whether a result of this check that is not critical must be logged even if it changes nothing. */
 bool sm_app_awaits_check(const struct sm_root *root, const struct registry_item *check);
 
