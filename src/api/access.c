@@ -11,6 +11,7 @@
 #include "base/le.h"
 #include "base/net/local_proxy.h"
 #include "statemachine/access/authorize.h"
+#include "statemachine/lookup.h"
 
 enum { SECRET_SIZE = RK_UUID_TEXT_SIZE - 1, PLACES_TRIED = 8 };
 
@@ -163,7 +164,33 @@ static bool allows_self(const struct api_call *call)
            !acl_allows(rights, ACL_AGENT, rk_bytes_of("/"), ACL_READ);
 }
 
-static bool route_allows(struct api_call *call, const struct node_view *node)
+/* Lookups ignore case. The outcome depends on no service that the token may not read. */
+bool access_may_find_service(struct api_access *access, const struct api_access *reader,
+                             const struct sm_root *root, struct rk_bytes name)
+{
+    uint8_t lower[REGISTRY_NAME_SIZE_MAX];
+
+    if (access == NULL) {
+        return true;
+    }
+    const struct acl_rights *rights = &reader->token.rights;
+    if (!acl_allows(rights, ACL_SERVICE, name, ACL_READ) &&
+        (name.size > sizeof(lower) ||
+         (!acl_allows(rights, ACL_SERVICE, acl_query_name(name, lower), ACL_READ) &&
+          sm_lookup_service(root, rights, name).size == 0))) {
+        return acl_refuse(rights, ACL_SERVICE, name, ACL_READ, &access->why);
+    }
+    if (acl_allows_some(rights, ACL_NODE, rk_bytes_of(NULL), ACL_READ)) {
+        return true;
+    }
+    (void)acl_refuse(rights, ACL_NODE, rk_bytes_of(NULL), ACL_READ, &access->why);
+    rk_buf_append_text(&access->why, " (a lookup shows only instances on readable nodes, so add "
+                                     "node_prefix \"\" { policy = \"read\" })");
+    return false;
+}
+
+static bool route_allows(struct api_call *call, const struct sm_root *root,
+                         const struct node_view *node)
 {
     const struct api_needs *needs = &call->route->needs;
 
@@ -179,6 +206,9 @@ static bool route_allows(struct api_call *call, const struct node_view *node)
     }
     if (needs->scope == API_SCOPE_REST && !call->parameters.keys && !call->parameters.recurse) {
         return demand(call->access, needs->resource, request_key(call), needs->level);
+    }
+    if (needs->scope == API_SCOPE_LOOKUP) {
+        return access_may_find_service(call->access, call->access, root, request_key(call));
     }
     return needs->scope != API_SCOPE_UNSET ||
            refuse(call->access, ERROR_FORBIDDEN, "Permission denied");
@@ -205,7 +235,7 @@ bool access_begin(struct api_call *call, const struct node_view *node)
     if (has_expired(&access->token.rights) && is_of_catalog(call->route)) {
         call->is_fresh = true;
     }
-    return is_open || (token_is_alive(access) && route_allows(call, node));
+    return is_open || (token_is_alive(access) && route_allows(call, access->root, node));
 }
 
 bool access_renew(struct api_call *call, const struct sm_root *root, const struct node_view *node)
@@ -219,7 +249,7 @@ bool access_renew(struct api_call *call, const struct sm_root *root, const struc
         return token_is_alive(access);
     }
     token_find(access, root);
-    return token_is_alive(access) && route_allows(call, node);
+    return token_is_alive(access) && route_allows(call, root, node);
 }
 
 /* Data of unknown age may precede a revocation that the node had applied before its restart. */
@@ -247,14 +277,15 @@ const char *access_stream_refusal(struct api_call *call, const struct sm_root *r
 {
     const uint64_t version = call->access->token.rights.version;
 
-    if (!access_renew(call, root, node)) {
+    if (!access_renew(call, root, node) && call->access->code == ERROR_TOKEN_NOT_FOUND) {
         return ACL_NOT_FOUND;
     }
     if (access_is_out_of_date(call->access, node)) {
         return "the ACL token could not be verified with a leader for 30 s";
     }
-    return version == call->access->token.rights.version ? NULL
-                                                         : "the token's permissions have changed";
+    return version == call->access->token.rights.version && call->access->why.size == 0
+               ? NULL
+               : "the token's permissions have changed";
 }
 
 uint64_t access_time_left_ms(const struct api_access *access, uint64_t limit_ms)

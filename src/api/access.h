@@ -95,6 +95,10 @@ void access_note_prefix(struct api_access *access, enum acl_resource resource,
 /* Call before looking up an item by `id`, and report a hidden item as missing. Denies the request and
  * returns false if the caller may not read any item of this resource type. */
 bool access_may_look_up(struct api_access *access, enum acl_resource resource, struct rk_bytes id);
+/* Denies the request of `access` and returns false if `reader` could see no instance of the service, whether or not there is one.
+ * An empty list would look like an outage. */
+bool access_may_find_service(struct api_access *access, const struct api_access *reader,
+                             const struct sm_root *root, struct rk_bytes name);
 /* Denies the request and returns false unless the caller may read every key with the prefix. */
 bool access_may_read_all(struct api_access *access, struct rk_bytes prefix);
 /* Call if the request may have named its node by an address. A denial then shows `alias` in place of a name that the

@@ -13,6 +13,7 @@ struct api_needs {
         API_SCOPE_TOKEN,   /* any valid token, or none */
         API_SCOPE_UNNAMED, /* an unnamed resource; for `agent`, this node */
         API_SCOPE_REST,    /* the item named in the path; in a key listing, each key */
+        API_SCOPE_LOOKUP,  /* the service named in the path, and then each instance's node */
         API_SCOPE_EACH,    /* the handler authorizes each item that it returns (access.h) */
         API_SCOPE_COMMAND, /* all that the command touches (statemachine/access/authorize.h) */
     } scope;
@@ -31,6 +32,8 @@ struct api_needs {
 #define NEEDS_FOR_EACH(resource) {API_SCOPE_EACH, ACL_##resource, ACL_READ, 1U << ACL_##resource, false}
 #define NEEDS_FOR_EACH_AND(resource, other) \
     {API_SCOPE_EACH, ACL_##resource, ACL_READ, 1U << ACL_##resource | 1U << ACL_##other, false}
+#define NEEDS_TO_LOOK_UP \
+    {API_SCOPE_LOOKUP, ACL_SERVICE, ACL_READ, 1U << ACL_SERVICE | 1U << ACL_NODE, false}
 /* For a route that looks up one item by ID; its handler calls access_may_look_up(). */
 #define NEEDS_FOR_FOUND(resource) {API_SCOPE_EACH, ACL_##resource, ACL_READ, 0, false}
 #define NEEDS_TO_WRITE(resource) {API_SCOPE_COMMAND, ACL_##resource, ACL_WRITE, 0, false}

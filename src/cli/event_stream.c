@@ -131,13 +131,14 @@ static bool on_head(void *context, const struct client_response *response)
     return !watch->has_other_rights;
 }
 
-/* Handles a response that on_head() skipped because the token's rights have changed. */
+/* Handles a 403 for a valid token, or a response that on_head() skipped because the token's rights have changed. */
 static void rights_check(struct watch *watch, struct client_response *response)
 {
     const struct client_readable now = response->readable;
     char what[80];
 
-    if (stream_rights_verify(&watch->rights, watch->cli, watch->name, response)) {
+    if (watch->has_other_rights &&
+        stream_rights_verify(&watch->rights, watch->cli, watch->name, response)) {
         cli_note(watch->cli,
                  "the token's rules have changed and now grant '%s:read' on only part of the "
                  "watched data",
@@ -195,7 +196,7 @@ static bool follow(struct watch *watch, const char *url, struct client_response 
         cluster_check(watch, response);
         return true;
     }
-    if (watch->has_other_rights) {
+    if (watch->has_other_rights || response->lacks_right) {
         rights_check(watch, response);
         return true;
     }

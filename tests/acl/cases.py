@@ -261,12 +261,12 @@ def test_blocking_read_with_partial_rights_follows_only_readable_keys():
 
 
 def test_hidden_change_wakes_no_stream_and_no_reader_of_a_service():
-    token = Token(rules("key_prefix s/open read"))
+    token = Token(rules("key_prefix s/open read", "service loft read", "node_prefix  read"))
     stream = send(token, "GET", "watch/s/").getresponse()
     read_until(stream, "event: start")
-    index = ask(token, "GET", "health/service/attic").headers["X-Consul-Index"]
+    index = ask(token, "GET", "health/service/loft").headers["X-Consul-Index"]
     began = time.monotonic()
-    waiting = send(token, "GET", f"health/service/attic?index={index}&wait=300ms")
+    waiting = send(token, "GET", f"health/service/loft?index={index}&wait=300ms")
     done(ROOT, "PUT", REGISTER, {"Name": "attic"})
     receive(waiting)
     assert time.monotonic() - began >= 0.3
@@ -339,7 +339,7 @@ def test_services_and_nodes_are_authorized_in_any_case():
     lacks("node:write", "vault", token, "PUT", "catalog/register", {"Node": "vault", "Address": "127.0.0.5"})
     done(token, "PUT", REGISTER, {"Name": "Banker"})
     done(ROOT, "PUT", REGISTER, {"Name": "BanK"})
-    assert done(token, "GET", "catalog/service/BanK") == []
+    lacks("service:read", "BanK", token, "GET", "catalog/service/BanK")
     lacks("service:write", "Web", WEB, "PUT", REGISTER, {"Name": "Web"})
 
 

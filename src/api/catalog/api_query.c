@@ -258,7 +258,8 @@ static void execute_respond(const struct api_call *call, const struct sm_root *r
     struct query query;
     const enum query_outcome outcome = query_open(&query, root, call->access, name);
 
-    if (outcome == QUERY_FOUND) {
+    if (outcome == QUERY_FOUND &&
+        access_may_find_service(call->access, query.access, root, query_service(&query))) {
         query_execute(call, root, node, &query, response, ret_streams);
     } else {
         failure_respond(&query, outcome, response);

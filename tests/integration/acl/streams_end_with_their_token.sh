@@ -15,7 +15,7 @@ as_root() {
 # open_streams [JSON MEMBERS]: one stream of each kind, with a new token and a new policy.
 open_streams() {
     local secret kind
-    as_root PUT acl/policy "{\"Name\": \"p$((++policies))\", \"Rules\": \"key a {policy=read} service a {policy=read}\"}"
+    as_root PUT acl/policy "{\"Name\": \"p$((++policies))\", \"Rules\": \"key a {policy=read} service a {policy=read} node a {policy=read}\"}"
     policy=$(jq -r .ID <<<"$BODY")
     as_root PUT acl/token "{\"Policies\": [{\"ID\": \"$policy\"}] ${1:-}}"
     read -r accessor secret < <(jq -r '.AccessorID + " " + .SecretID' <<<"$BODY")

@@ -424,8 +424,6 @@ static const char *const scopes[][3] = {
     {READ("key_prefix", "a"), "GET kv/?recurse", "some key "},
     {READ("key_prefix", "a"), "GET kv/b?keys", "none key"},
     {READ("service_prefix", ""), "GET catalog/services", "all"},
-    {READ("node_prefix", ""), "GET health/service/db", "none service"},
-    {READ("service", "db"), "GET health/service/db", "none node"},
     {READ("service", "db") READ("node", "db"), "GET health/service/db", "some node "},
     {READ("service", "db") READ("node_prefix", ""), "GET health/service/db", "all"},
     {READ("service_prefix", ""), "GET agent/services", "all"},
@@ -449,6 +447,31 @@ START_TEST(listing_reports_how_much_of_its_scope_is_readable)
     }
     (void)get("/v1/health/service/db");
     ck_assert_ptr_null(header("X-Raftkv-Readable"));
+}
+END_TEST
+
+START_TEST(lookup_that_could_show_nothing_is_refused)
+{
+    static const char *const routes[] = {"health/service", "health/checks", "catalog/service",
+                                         "watch-service"};
+    const struct uuid other = secured_token(READ("service", "other") READ("node_prefix", ""));
+    const struct uuid no_node = secured_token(READ("service_prefix", ""));
+    const struct uuid reader = secured_token(READ("service", "db") READ("node_prefix", ""));
+
+    for (size_t i = 0; i < sizeof(routes) / sizeof(routes[0]); i++) {
+        secured_expect(NULL, formatted("GET %s/db", routes[i]), "", 403, "service:read");
+        secured_expect(other.text, formatted("GET %s/db", routes[i]), "", 403, "service:read");
+        secured_expect(other.text, formatted("GET %s/absent", routes[i]), "", 403, "service:read");
+        secured_expect(no_node.text, formatted("GET %s/db", routes[i]), "", 403, "node_prefix");
+    }
+    secured_expect(other.text, "GET health/service/other", "", 200, "[]");
+    secured_expect(other.text, "GET health/service/OTHER", "", 200, "[]");
+    secured_expect(reader.text, "GET health/service/DB", "", 200, "'Service':'db'");
+    secured_expect(other.text, "GET catalog/services", "", 200, "{}");
+    secured_do("POST query", "{'Name':'q','Service':{'Service':'db'}}");
+    secured_expect(secured_token(READ("query", "q")).text, "GET query/q/execute", "", 403,
+                   "service:read");
+    secured_expect(reader.text, "GET query/q/execute", "", 200, "'Service':'db'");
 }
 END_TEST
 
@@ -662,6 +685,7 @@ TEST_SUITE(secured_rights)
     tcase_add_loop_test(tcase, displacement_respects_a_denial_in_another_case, 0, 2);
     tcase_add_test(tcase, no_token_may_send_the_commands_of_the_cluster);
     tcase_add_test(tcase, listing_reports_how_much_of_its_scope_is_readable);
+    tcase_add_test(tcase, lookup_that_could_show_nothing_is_refused);
     tcase_add_test(tcase, digest_of_a_partly_readable_listing_follows_the_rules);
     tcase_add_test(tcase, refusal_names_a_service_only_to_its_readers);
     tcase_add_loop_test(tcase, filtered_tree_is_marked_and_keeps_the_readable_keys, 0, 3);
