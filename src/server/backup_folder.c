@@ -16,8 +16,9 @@
 #include "base/min.h"
 #include "storage/files.h"
 
-#define UNDO_NAME "before-restore"
-#define NAME_TIME "%Y%m%dT%H%M%SZ"
+#define UNDO_NAME       "before-restore"
+#define CLUSTER_PATTERN "[0-9a-f][0-9a-f][0-9a-f][0-9a-f][0-9a-f][0-9a-f][0-9a-f][0-9a-f]"
+#define NAME_TIME       "%Y%m%dT%H%M%SZ"
 
 enum {
     BLOCK_SIZE = 64 << 10,
@@ -269,8 +270,10 @@ void backup_folder_sweep(const struct backup_folder *folder)
         return;
     }
     for (const struct dirent *it = readdir(entries); it != NULL; it = readdir(entries)) {
-        const bool is_draft = fnmatch(".*.part", it->d_name, 0) == 0; /* a crash has left it */
-        if (!is_draft && fnmatch(UNDO_NAME "-*.rkb", it->d_name, 0) != 0) {
+        /* A crash leaves a draft. A file that an operator has renamed matches neither pattern. */
+        const bool is_draft = fnmatch(".*-" CLUSTER_PATTERN ".part", it->d_name, 0) == 0;
+        if (!is_draft &&
+            fnmatch(UNDO_NAME "-????????T??????Z-*-" CLUSTER_PATTERN ".rkb", it->d_name, 0) != 0) {
             continue;
         }
         const int fd = openat(dirfd(entries), it->d_name, O_RDONLY | O_CLOEXEC);
