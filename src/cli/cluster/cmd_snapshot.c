@@ -297,12 +297,32 @@ static void own_keys_load(const struct args *args)
 }
 
 /* What is damaged is not even sent. */
+static enum cli_exit verified_restore(struct cli *cli, const struct args *args,
+                                      struct backup_disk *disk,
+                                      const struct backup_summary *summary)
+{
+    struct restore_plan plan;
+    const enum cli_exit planned = restore_plan_make(cli, args, &summary->about, &plan);
+
+    if (args_has(args, ARGS_DRY_RUN)) {
+        return planned != CLI_DONE                                ? planned
+               : restore_preview(cli, args, disk, summary, &plan) ? CLI_DONE
+                                                                  : CLI_INCOMPLETE;
+    }
+    if (planned != CLI_DONE || !is_confirmed(cli, args, disk, summary, &plan) ||
+        !restore_upload(cli, args, disk, summary, &plan)) {
+        return CLI_REFUSED;
+    }
+    loopback_hosts_warn(cli);
+    report(cli, args, ": restored: ", summary);
+    return CLI_DONE;
+}
+
 enum cli_exit cmd_snapshot_restore(struct cli *cli, const struct args *args)
 {
     struct backup_disk disk;
     struct backup_summary summary;
     const char *why = NULL;
-    struct restore_plan plan;
     enum cli_exit result = CLI_REFUSED;
 
     own_keys_load(args);
@@ -310,15 +330,8 @@ enum cli_exit cmd_snapshot_restore(struct cli *cli, const struct args *args)
         result = cannot(cli, "restore", args->words[2], strerror(errno));
     } else if (disk_verify(cli, args, &disk, &summary, &why) != RK_OK) {
         result = cannot(cli, "restore", args->words[2], why);
-    } else if (!restore_plan_make(cli, args, &summary.about, &plan)) {
-        result = CLI_REFUSED;
-    } else if (args_has(args, ARGS_DRY_RUN)) {
-        result = restore_preview(cli, args, &disk, &summary, &plan) ? CLI_DONE : CLI_INCOMPLETE;
-    } else if (is_confirmed(cli, args, &disk, &summary, &plan) &&
-               restore_upload(cli, args, &disk, &summary, &plan)) {
-        loopback_hosts_warn(cli);
-        report(cli, args, ": restored: ", &summary);
-        result = CLI_DONE;
+    } else {
+        result = verified_restore(cli, args, &disk, &summary);
     }
     backup_disk_close(&disk);
     return result;

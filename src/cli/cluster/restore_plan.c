@@ -4,8 +4,8 @@
 #include "base/net/http_status.h"
 #include "cli/call.h"
 
-bool restore_plan_make(const struct cli *cli, const struct args *args,
-                       const struct backup_about *about, struct restore_plan *ret)
+enum cli_exit restore_plan_make(const struct cli *cli, const struct args *args,
+                                const struct backup_about *about, struct restore_plan *ret)
 {
     struct call call = call_begin(cli, "GET", "/v1/status/node", NULL);
     const bool has_answer = call_require(&call) == CLI_DONE;
@@ -26,9 +26,9 @@ bool restore_plan_make(const struct cli *cli, const struct args *args,
     if (has_answer && args_has(args, ARGS_KEEP_SERVICES) && !ret->keeps_services) {
         cli_note(cli, "nothing was changed: --keep-services needs feature level 15, which the "
                       "cluster reaches when all members are upgraded");
-        return false;
+        return CLI_REFUSED;
     }
-    return has_answer;
+    return has_answer ? CLI_DONE : CLI_INCOMPLETE;
 }
 
 /* Returns SIZE_MAX, and says why, if the request fails or the token may not see everything. */

@@ -16,9 +16,10 @@ struct restore_plan {
     bool keeps_services;
 };
 
-/* Sends a request, which may log in and so supply the token. Returns false after reporting a failure. */
-bool restore_plan_make(const struct cli *cli, const struct args *args,
-                       const struct backup_about *about, struct restore_plan *ret);
+/* Sends a request, which may log in and so supply the token. Reports a failure, for which it returns
+ * CLI_INCOMPLETE if the cluster could not be asked. */
+enum cli_exit restore_plan_make(const struct cli *cli, const struct args *args,
+                                const struct backup_about *about, struct restore_plan *ret);
 
 /* Whether the cluster is known to have no keys and no services. */
 bool restore_target_is_empty(const struct cli *cli);

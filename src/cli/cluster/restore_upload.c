@@ -12,13 +12,14 @@
 #include "cli/member_status.h"
 #include "cli/output.h"
 #include "cli/progress.h"
+#include "cli/url.h"
 
 #define PREFIX  "raftkv: snapshot restore: "
 #define WARNING PREFIX "warning: "
 
 struct upload {
     const struct cli *cli;
-    char url[128];
+    struct rk_buf url;
     bool keeps_tokens;
     uint64_t deadline_ms;
     snap_read *read;
@@ -50,7 +51,7 @@ static void upload_send(struct upload *upload, snap_read *read, void *context, u
 {
     const uint64_t now_ms = rk_monotonic_ms();
     const struct client_upload request = {
-        .url = upload->url,
+        .url = url_text(&upload->url),
         .size = size,
         .timeout_ms = upload->deadline_ms > now_ms ? upload->deadline_ms - now_ms : 1,
         .read = upload_read,
@@ -185,15 +186,16 @@ bool restore_upload(const struct cli *cli, const struct args *args, struct backu
     client_clear_deadline();
 
     client_response_init(&upload.response);
-    (void)snprintf(upload.url, sizeof(upload.url), "/v1/snapshot/restore?%s%s%s",
-                   args_has(args, ARGS_NO_KEEP_TOKENS) ? "keep-tokens=false&"
-                   : keeps_tokens                      ? "keep-tokens&"
-                                                       : "",
-                   args_has(args, ARGS_NO_KEEP_SERVICES) ? "keep-services=false&"
-                   : args_has(args, ARGS_KEEP_SERVICES)  ? "keep-services&"
-                                                         : "",
-                   args_has(args, ARGS_NO_UNDO) ? "undo=false&" : "");
-    upload.url[strlen(upload.url) - 1] = '\0';
+    url_begin(&upload.url, "/v1/snapshot/restore", NULL);
+    if (keeps_tokens || args_has(args, ARGS_NO_KEEP_TOKENS)) {
+        url_query(&upload.url,
+                  args_has(args, ARGS_NO_KEEP_TOKENS) ? "keep-tokens=false" : "keep-tokens");
+    }
+    if (args_has(args, ARGS_KEEP_SERVICES) || args_has(args, ARGS_NO_KEEP_SERVICES)) {
+        url_query(&upload.url,
+                  args_has(args, ARGS_NO_KEEP_SERVICES) ? "keep-services=false" : "keep-services");
+    }
+    url_parameter(&upload.url, "undo", args_has(args, ARGS_NO_UNDO) ? "false" : NULL);
     upload_send(&upload, backup_disk_read, disk, disk->size);
     if (node_lacks_key(&upload.response) && summary->decrypted_size > 0) {
         decrypted_send(&upload, disk, summary->decrypted_size);
@@ -208,6 +210,7 @@ bool restore_upload(const struct cli *cli, const struct args *args, struct backu
         failure_print(&upload);
     }
     client_response_done(&upload.response);
+    rk_buf_done(&upload.url);
     rk_heap_free(survey);
     return is_restored;
 }

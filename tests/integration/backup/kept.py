@@ -372,7 +372,10 @@ def test_undo_files_leave_the_data_directory_when_they_expire_or_it_is_encrypted
         operator = Operator(cluster.nodes[0])
         operator.run("snapshot save swept.rkb")
         old, plain = (Path(operator.restore("swept.rkb")) for _ in range(2))
-        os.utime(old, (0, 0))
+        renamed = old.with_name("before-restore-keep-this.rkb")
+        renamed.write_bytes(old.read_bytes())
+        for path in old, renamed:
+            os.utime(path, (0, 0))
         operator.restart()
         wait_for("the old file to go", lambda: not old.exists())
         check(plain.exists(), "the recent file is gone")
@@ -381,6 +384,9 @@ def test_undo_files_leave_the_data_directory_when_they_expire_or_it_is_encrypted
         encrypted = Path(operator.restore("swept.rkb"))
         operator.restart()
         operator.restore(str(encrypted))
+        check(renamed.exists(), "an operator's file is gone")
+        cluster.nodes[0].stop()
+        operator.run("snapshot restore swept.rkb --dry-run --timeout 1s", status=3)
 
 
 def test_own_backup_is_limited_only_by_memory() -> None:
