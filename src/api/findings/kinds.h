@@ -42,8 +42,8 @@
     X(PLAINTEXT, "plaintext", CRITICAL, MEMBER, "stores in plaintext what other members encrypt", \
       "Restart it with their encryption-key-file and encryption-mode.") \
     X(UNREACHABLE, "unreachable", CRITICAL, MEMBER, "does not answer the leader", \
-      "Start the node (with systemd, `sudo systemctl start raftkvd` on its machine), or repair the network to it. " \
-      "If it exits, keep its data directory and read its log (`sudo journalctl -u raftkvd`).") \
+      "If it is stopped, start it (with systemd, `sudo systemctl start raftkvd` on its machine). " \
+      "Otherwise check the network and read its log (`sudo journalctl -u raftkvd`). If it exits, keep its data directory.") \
     X(CATCHING_UP, "catching-up", WARNING, MEMBER, "is catching up", \
       "Wait. If `raftkv member list` shows no progress, check its disk and its network.") \
     X(SLOW_LINK, "slow-link", WARNING, MEMBER, "has a slow link to the leader", "") \
@@ -67,8 +67,8 @@
     X(CHECKS_FAILING, "checks-failing", WARNING, CLUSTER, "Health checks are failing", \
       "Repair the instances, or deregister those that are gone.") \
     X(NO_ANSWER, "no-answer", CRITICAL, MEMBER, "cannot be queried from this host", \
-      "Start the node (with systemd, `sudo systemctl start raftkvd` on its machine), " \
-      "or check its client-advertise and the network to it.") \
+      "If it is stopped, start it (with systemd, `sudo systemctl start raftkvd` on its machine). " \
+      "Otherwise check its client-advertise, its TLS settings and the network to it.") \
     X(VERSIONS_DIFFER, "versions-differ", WARNING, CLUSTER, "The members run different versions", \
       "Finish the upgrade; see \"Rolling upgrade\" in the manual.") \
     X(SETTINGS_DIFFER, "settings-differ", WARNING, CLUSTER, "A setting differs between the members", "") \

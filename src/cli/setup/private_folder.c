@@ -213,9 +213,10 @@ bool private_folder_issue(const struct cli *cli, const char *folder, const struc
     if (snprintf(text, sizeof(text), "%s%s", args->words[2],
                  strchr(args->words[2], ',') == NULL ? kept : "") >= (int)sizeof(text) ||
         !operand_parse(text, &request)) {
-        cli_note(cli,
-                 "expected NAME=HOST, such as n1=10.0.0.1: a name of up to 64 letters, digits, "
-                 "dots, dashes and underscores, and the machine's address without a port");
+        cli_note(
+            cli,
+            "expected NAME=HOST, such as n1=10.0.0.1: a name of up to 64 letters, digits, "
+            "dots, dashes and underscores, and the machine's address without a port or brackets");
         return false;
     }
     invitation_set(invitation, INVITATION_NAME, rk_bytes_of(request.name));
