@@ -2,7 +2,7 @@
  *
  * The request joins the queue with one log entry, and then waits on this node like a blocking query. Whichever way it ends without the
  * lock, it first leaves the queue. The exception is a node that has no leader or is stopping: its client can ask another node, and
- * the place lapses otherwise. */
+ * the place lapses otherwise. queue_step.c makes the decisions. */
 #include <string.h>
 
 #include "api/kv/kv_queue.h"
@@ -12,6 +12,7 @@
 #include "base/net/http_status.h"
 #include "base/time_units.h"
 #include "server/gateway_worker.h"
+#include "server/queue_step.h"
 #include "statemachine/queue.h"
 
 enum {
@@ -19,13 +20,6 @@ enum {
     LOOK_MS = 1000,   /* only the lock wakes a waiter, so it looks this often for anything else */
     PAUSE_MS = 100,   /* before a join that was put off is repeated */
     UNKNOWNS_MAX = 4, /* consecutive entries with an unknown outcome */
-};
-
-enum queue_step {
-    STEP_JOIN,
-    STEP_WAIT,
-    STEP_WRITE, /* the session holds the lock, and an ordinary acquire stores the body */
-    STEP_LEAVE,
 };
 
 struct call_waiter {
@@ -51,11 +45,6 @@ static bool has_hung_up(const struct call *call)
     return call->give_up != NULL;
 }
 
-static bool is_over(const struct call *call)
-{
-    return has_hung_up(call) || rk_monotonic_ms() >= call->waiter->until_ms;
-}
-
 /* Lets the place lapse although the loop's other waiters go on: they move their places to a new owner. */
 static void abandon_owner(struct call *call)
 {
@@ -66,9 +55,8 @@ static void abandon_owner(struct call *call)
 
 /* -- the steps -- */
 
-static void submit(struct call *call, enum queue_step step, enum client_kind kind)
+static void submit(struct call *call, enum client_kind kind)
 {
-    call->waiter->step = step;
     gateway_submit_as(call, kind);
     if (!has_hung_up(call)) {
         http_exchange_watch_hangup(call->request.exchange);
@@ -85,7 +73,7 @@ static void join(struct call *call)
     waiter->rights_version = rights_version_of(call);
     gateway_request_reset(call, call->request.exchange);
     kv_queue_propose(&call->api, &command);
-    submit(call, STEP_JOIN, CLIENT_WRITE);
+    submit(call, CLIENT_WRITE);
 }
 
 static void leave(struct call *call)
@@ -93,10 +81,11 @@ static void leave(struct call *call)
     struct call_waiter *waiter = call->waiter;
     struct sm_command command = {.type = SM_COMMAND_QUEUE_LEAVE, .queue = waiter->command};
 
+    waiter->step = STEP_LEAVE;
     command.queue.gives_back = has_hung_up(call) || waiter->refusal != NULL;
     gateway_request_reset(call, call->request.exchange);
     kv_queue_propose(&call->api, &command);
-    submit(call, STEP_LEAVE, CLIENT_WRITE);
+    submit(call, CLIENT_WRITE);
 }
 
 static void await(struct call *call, raft_index after, uint64_t wait_ms)
@@ -109,7 +98,7 @@ static void await(struct call *call, raft_index after, uint64_t wait_ms)
         .after = after,
         .until_ms = rk_min_u64(rk_monotonic_ms() + wait_ms, call->waiter->until_ms),
         .is_confirmed = true};
-    submit(call, STEP_WAIT, CLIENT_READ);
+    submit(call, CLIENT_READ);
 }
 
 /* Responds as to a write that ended with `status` and call->request.result. */
@@ -126,6 +115,7 @@ static void finish_false(struct call *call, raft_index index)
 {
     struct sm_result *result = &call->request.result;
 
+    call->waiter->may_have_place = false;
     result->reason = SM_LOCK_HELD;
     result->fence = 0;
     result->index = rk_max_u64(index, 1);
@@ -145,213 +135,206 @@ static void interrupt(struct call *call, enum rk_status status)
     finish(call, status);
 }
 
-/* Ends a request whose time is over or whose client has gone. */
-static void give_up(struct call *call, raft_index index)
-{
-    if (call->waiter->may_have_place) {
-        leave(call);
-    } else {
-        finish_false(call, index);
-    }
-}
-
 /* The request begins again, so its body is checked against the present token, schemas and apps. */
-static void write_body(struct call *call)
+static void validate(struct call *call)
 {
     call->may_defer = call->loop->gateway->worker != NULL;
     gateway_request_reset(call, call->request.exchange);
     api_validate_again(&call->api);
-    submit(call, STEP_WRITE, CLIENT_READ);
+    submit(call, CLIENT_READ);
 }
 
-/* call->request.result has the fence. */
-static void acquired(struct call *call)
+static void refuse(struct call *call)
 {
-    if (has_hung_up(call)) {
-        leave(call);
-    } else if (call->api.request->body.size > 0) {
-        write_body(call);
-    } else {
-        finish(call, RK_OK);
-    }
+    struct http_response *refusal = call->waiter->refusal;
+
+    call->waiter->refusal = NULL;
+    call->waiter->may_have_place = false;
+    gateway_respond(call, refusal);
+    rk_heap_free(refusal);
 }
 
 /* -- what to do next -- */
 
-/* For a waiter that has a place. One join renews the lease for all of the loop's waiters. If it fails, another waiter tries. */
-static bool must_renew(const struct call *call)
+/* What the last step has shown. */
+struct finding {
+    enum queue_outcome outcome;
+    struct queue_facts facts;
+    enum rk_status status;
+    raft_index index;
+    struct http_response denial; /* for STEP_DENY */
+};
+
+static struct queue_facts facts_of(const struct call *call)
 {
     const struct call_waiter *waiter = call->waiter;
+    const bool is_stopping = http_server_is_closed(call->request.server);
+
+    return (struct queue_facts){.has_body = call->api.request->body.size > 0,
+                                .has_hung_up = has_hung_up(call),
+                                .is_time_over = rk_monotonic_ms() >= waiter->until_ms,
+                                .is_stopping = is_stopping,
+                                .may_repeat = waiter->unknowns_count < UNKNOWNS_MAX && !is_stopping,
+                                .may_have_place = waiter->may_have_place,
+                                .has_refusal = waiter->refusal != NULL};
+}
+
+static void look(struct call *call, struct finding *ret)
+{
     struct gateway_loop *loop = call->loop;
+    struct sm_result *result = &call->request.result;
+    const struct call_waiter *waiter = call->waiter;
+    const struct sm_command_queue *command = &waiter->command;
+    const struct sm_root *root = root_acquire(loop->gateway->board, loop->slots_first);
+    const bool is_allowed = api_is_still_allowed(&call->api, root, &loop->view);
+    const bool has_same_rights = waiter->rights_version == rights_version_of(call);
+    const raft_index fence = sm_lock_fence(root, command->key, &command->session);
+    struct sm_waiter place;
+    bool streams = false;
+
+    ret->outcome = OUTCOME_DONE;
+    ret->index = root->last_applied;
+    /* A follower gets the result of a join before it has applied the entry. */
+    ret->facts.is_current = ret->index >= waiter->joined_index;
+    ret->facts.has_place = sm_queue_find(root, command->key, &command->session, &place);
+    ret->facts.must_renew = rk_monotonic_ms() >= loop->queue_renewal_ms ||
+                            waiter->owner != loop->queue_owner || !has_same_rights;
+    /* If the grant is another request's, a join removes it before the lock is reported. The write of a body does that too. */
+    const bool is_granted = fence != 0 && (sm_queue_grant(root, command->key) == command->ticket ||
+                                           (ret->facts.is_current && ret->facts.has_body));
+    if (!is_allowed) {
+        ret->outcome = OUTCOME_REJECTED;
+        http_response_init(&ret->denial, RK_REQUEST_SIZE_MAX);
+        call->api.action = API_READ;
+        api_finish_read(&call->api, root, &loop->view, &ret->denial, &streams);
+    } else if (is_granted && has_same_rights) {
+        ret->outcome = OUTCOME_HELD;
+        result->reason = SM_DONE;
+        result->fence = fence;
+        result->index = ret->index;
+        result->modify_index = sm_kv_index_of_key(root, command->key);
+    }
+    root_release(loop->gateway->board, loop->slots_first);
+}
+
+/* One join renews the lease for all of the loop's waiters. If it fails, another waiter tries. */
+static void renewal_claim(struct gateway_loop *loop)
+{
     const uint64_t now_ms = rk_monotonic_ms();
 
     if (now_ms >= loop->queue_renewal_ms) {
         loop->queue_renewal_ms = now_ms + LOOK_MS;
-        return true;
     }
-    return waiter->owner != loop->queue_owner || waiter->rights_version != rights_version_of(call);
 }
 
-static void deny(struct call *call, const struct sm_root *root, struct http_response *response)
+/* Takes the next step. Returns false if that is left to the caller. */
+static bool advance(struct call *call, struct finding *found)
 {
-    bool streams = false;
+    enum queue_step next = queue_step_next(call->waiter->step, found->outcome, &found->facts);
 
-    http_response_init(response, RK_REQUEST_SIZE_MAX);
-    call->api.action = API_READ;
-    api_finish_read(&call->api, root, &call->loop->view, response, &streams);
-}
-
-static void look(struct call *call)
-{
-    struct gateway_loop *loop = call->loop;
-    struct sm_result *result = &call->request.result;
-    const struct sm_command_queue command = call->waiter->command;
-    const struct sm_root *root = root_acquire(loop->gateway->board, loop->slots_first);
-    const raft_index index = root->last_applied;
-    /* A follower gets the result of a join before it has applied the entry. */
-    const bool is_current = index >= call->waiter->joined_index;
-    const bool is_allowed = api_is_still_allowed(&call->api, root, &loop->view);
-    const raft_index fence = sm_lock_fence(root, command.key, &command.session);
-    /* If the grant is another request's, a join removes it before the lock is reported. The write of a body does that too. */
-    const bool is_granted = fence != 0 && (sm_queue_grant(root, command.key) == command.ticket ||
-                                           (is_current && call->api.request->body.size > 0));
-    struct sm_waiter place;
-    const bool has_place = sm_queue_find(root, command.key, &command.session, &place);
-    struct http_response response;
-
-    if (!is_allowed) {
-        deny(call, root, &response);
-    } else if (is_granted) {
-        result->reason = SM_DONE;
-        result->fence = fence;
-        result->index = index;
-        result->modify_index = sm_kv_index_of_key(root, command.key);
+    if (next == STEP_LOOK) {
+        look(call, found);
+        next = queue_step_next(STEP_LOOK, found->outcome, &found->facts);
+        found->status = next == STEP_INTERRUPT ? RK_NO_LEADER : RK_OK;
     }
-    root_release(loop->gateway->board, loop->slots_first);
-    if (!is_allowed) {
-        gateway_respond(call, &response);
-    } else if (is_granted && call->waiter->rights_version == rights_version_of(call)) {
-        acquired(call);
-    } else if (is_over(call)) {
-        give_up(call, index);
-    } else if (http_server_is_closed(call->request.server)) {
-        interrupt(call, RK_NO_LEADER);
-    } else if (is_current && (!has_place || must_renew(call))) {
+    if (next == STEP_JOIN && found->facts.has_place) {
+        renewal_claim(call->loop);
+    }
+    call->waiter->step = next < STEP_PASS ? next : call->waiter->step;
+    switch ((int)next) {
+    case STEP_JOIN:
         join(call);
-    } else {
-        await(call, index, is_current ? LOOK_MS : PAUSE_MS);
-    }
-}
-
-/* -- completions -- */
-
-/* Returns true if an entry with an unknown outcome may be proposed again. Each of a waiter's entries is idempotent. */
-static bool may_repeat(struct call *call)
-{
-    struct call_waiter *waiter = call->waiter;
-
-    if (call->request.status != RK_UNKNOWN) {
-        waiter->unknowns_count = call->request.kind == CLIENT_WRITE ? 0 : waiter->unknowns_count;
-        return false;
-    }
-    return ++waiter->unknowns_count < UNKNOWNS_MAX && !http_server_is_closed(call->request.server);
-}
-
-static bool is_taken(const struct client_request *request)
-{
-    return request->status == RK_OK &&
-           (request->result.reason == SM_LOCK_HELD || request->result.reason == SM_LOCK_DELAYED);
-}
-
-static bool write_complete(struct call *call)
-{
-    struct client_request *request = &call->request;
-
-    if (request->kind == CLIENT_READ && has_hung_up(call)) {
+        break;
+    case STEP_WAIT:
+    case STEP_PAUSE:
+        await(call, found->index, next == STEP_WAIT ? LOOK_MS : PAUSE_MS);
+        break;
+    case STEP_VALIDATE:
+        validate(call);
+        break;
+    case STEP_LEAVE:
         leave(call);
-    } else if (may_repeat(call)) {
-        write_body(call);
-    } else if (request->status == RK_UNKNOWN || request->status == RK_NO_LEADER) {
-        interrupt(call, request->status);
-    } else if (request->kind != CLIENT_WRITE || !is_taken(request)) {
+        break;
+    case STEP_REPORT:
+        finish(call, found->status);
+        break;
+    case STEP_FALSE:
+        finish_false(call, found->index);
+        break;
+    case STEP_DENY:
+        gateway_respond(call, &found->denial);
+        break;
+    case STEP_REFUSE:
+        refuse(call);
+        break;
+    case STEP_INTERRUPT:
+        interrupt(call, found->status);
+        break;
+    default:
         return false;
-    } else if (is_over(call)) {
-        give_up(call, request->result.index);
-    } else {
-        join(call);
     }
     return true;
 }
 
-static void join_complete(struct call *call)
-{
-    struct call_waiter *waiter = call->waiter;
-    const struct sm_result *result = &call->request.result;
-    const enum rk_status status = call->request.status;
-    const bool is_done = status == RK_OK && result->reason == SM_DONE;
+/* -- completions -- */
 
-    waiter->may_have_place |= is_done || status == RK_UNKNOWN;
-    waiter->joined_index = is_done ? result->index : waiter->joined_index;
-    if (is_done && waiter->owner == call->loop->queue_owner) {
-        call->loop->queue_renewal_ms = rk_monotonic_ms() + RENEWAL_MS;
-    }
-    if (status == RK_UNKNOWN) {
-        abandon_owner(call); /* the entry may still arrive after this request has left */
-    }
-    if (may_repeat(call)) {
-        (is_over(call) ? leave : join)(call);
-    } else if (status == RK_UNKNOWN || status == RK_NO_LEADER) {
-        interrupt(call, status);
-    } else if (is_taken(&call->request) || status == RK_RESTORING ||
-               (status == RK_BUSY && waiter->may_have_place)) {
-        await(call, call->loop->view.last_applied, PAUSE_MS);
-    } else if (!is_done) {
-        finish(call, status);
-    } else if (result->fence != 0) {
-        acquired(call);
-    } else {
-        look(call);
+static enum queue_outcome outcome_of(const struct client_request *request)
+{
+    const enum sm_reason reason = request->result.reason;
+
+    switch ((int)request->status) {
+    case RK_OK:
+        if (reason == SM_DONE) {
+            return request->result.fence != 0 ? OUTCOME_HELD : OUTCOME_DONE;
+        }
+        return reason == SM_LOCK_HELD || reason == SM_LOCK_DELAYED ? OUTCOME_TAKEN
+                                                                   : OUTCOME_REJECTED;
+    case RK_UNKNOWN:
+        return OUTCOME_UNKNOWN;
+    case RK_NO_LEADER:
+        return OUTCOME_NO_LEADER;
+    case RK_RESTORING:
+        return OUTCOME_RESTORING;
+    case RK_BUSY:
+        return OUTCOME_BUSY;
+    default:
+        return OUTCOME_FAILED;
     }
 }
 
-static void leave_complete(struct call *call)
+static void join_record(struct call *call, enum queue_outcome outcome)
 {
     struct call_waiter *waiter = call->waiter;
-    const enum rk_status status = call->request.status;
+    const bool is_done = outcome == OUTCOME_DONE || outcome == OUTCOME_HELD;
 
-    if (may_repeat(call)) {
-        leave(call);
-    } else if (status != RK_OK) {
-        interrupt(call, status); /* a refusal would claim that the request has had no effect */
-    } else if (waiter->refusal != NULL) {
-        struct http_response *refusal = waiter->refusal;
-        waiter->refusal = NULL;
-        waiter->may_have_place = false;
-        gateway_respond(call, refusal);
-        rk_heap_free(refusal);
-    } else if (call->request.result.fence != 0) {
-        acquired(call); /* its turn came before the leave */
-    } else {
-        waiter->may_have_place = false;
-        finish_false(call, call->request.result.index);
+    waiter->may_have_place |= is_done || outcome == OUTCOME_UNKNOWN;
+    waiter->joined_index = is_done ? call->request.result.index : waiter->joined_index;
+    if (is_done && waiter->owner == call->loop->queue_owner) {
+        call->loop->queue_renewal_ms = rk_monotonic_ms() + RENEWAL_MS;
+    }
+    if (outcome == OUTCOME_UNKNOWN) {
+        abandon_owner(call); /* the entry may still arrive after this request has left */
     }
 }
 
 bool gateway_queue_complete(struct call *call)
 {
-    if (call->waiter->step == STEP_WRITE) {
-        return write_complete(call);
+    struct call_waiter *waiter = call->waiter;
+    const struct client_request *request = &call->request;
+    struct finding found = {
+        .outcome = outcome_of(request), .status = request->status, .index = request->result.index};
+
+    if (request->kind == CLIENT_WRITE) {
+        waiter->unknowns_count = found.outcome == OUTCOME_UNKNOWN ? waiter->unknowns_count + 1 : 0;
+    } else if (waiter->step == STEP_WRITE) {
+        waiter->step = STEP_VALIDATE; /* gateway_retry() has begun the request again */
     }
-    if (call->waiter->step == STEP_JOIN) {
-        join_complete(call);
-    } else if (call->waiter->step == STEP_LEAVE) {
-        leave_complete(call);
-    } else if (call->request.status != RK_OK) {
-        interrupt(call, call->request.status);
-    } else {
-        look(call);
+    if (waiter->step == STEP_JOIN) {
+        join_record(call, found.outcome);
+        found.index = call->loop->view.last_applied;
     }
-    return true;
+    found.facts = facts_of(call);
+    return advance(call, &found);
 }
 
 /* -- the beginning and the end -- */
@@ -380,16 +363,10 @@ bool gateway_queue_begin(struct call *call)
     if (call->waiter == NULL) {
         waiter_new(call);
     }
-    /* A node that was stopped can find a request whose client left long ago. */
-    if (has_hung_up(call)) {
-        give_up(call, call->loop->view.last_applied);
-        return true;
-    }
-    if (call->waiter->step == STEP_WRITE) {
-        return false;
-    }
-    join(call);
-    return true;
+    struct finding found = {
+        .outcome = OUTCOME_READY, .facts = facts_of(call), .index = call->loop->view.last_applied};
+
+    return advance(call, &found);
 }
 
 bool gateway_queue_delays(struct call *call, struct http_response *response)
