@@ -12,6 +12,8 @@ struct sm_rules sm_rules_at(uint32_t feature_level)
         .ignores_declined = feature_level >= 9,
         .has_guarantees = feature_level >= SM_GUARANTEES_LEVEL,
         .spares_unexpired_ttl = feature_level >= 10,
+        .releases_keep_values = feature_level >= 15,
+        .releases_void_copies = feature_level >= 15,
         .has_evidence = feature_level >= SM_EVIDENCE_LEVEL,
         .records_unwell = feature_level >= SM_INCONCLUSIVE_LEVEL,
         .has_lasting_freezes = feature_level >= 12,

@@ -35,6 +35,8 @@ struct sm_rules {
         ignores_declined; /* a check that RaftKV declines to run does not get its instance displaced */
     bool has_guarantees;       /* SM_GUARANTEES_LEVEL */
     bool spares_unexpired_ttl; /* an instance with an unexpired TTL is not displaced */
+    bool releases_keep_values; /* see sm_queue_keeps_value() */
+    bool releases_void_copies; /* see sm_queue_release_failed() */
     bool has_evidence;         /* SM_EVIDENCE_LEVEL */
     bool records_unwell;       /* reports record when their instances were unwell */
     bool has_lasting_freezes;  /* see apps/freeze.h */
