@@ -104,7 +104,9 @@ struct api_call {
     bool awaits_merge;      /* and that read needs the latest change of its app */
     bool is_newcomer;       /* a heartbeat of an unregistered instance that runs nothing */
     enum api_action action;
-    bool is_queued; /* an acquire with ?queue: see kv/kv_queue.h */
+    bool is_queued;         /* an acquire with ?queue: see kv/kv_queue.h */
+    raft_index queue_fence; /* if is_queued: of the session's lock in `root`, or 0 */
+    raft_index queue_after; /* if is_queued: for struct sm_command_queue */
     enum api_consistency consistency;
     uint64_t cached_age_max_ms; /* ?cached: staleness limit; 0 forbids stale reads */
     bool is_cache_hit;

@@ -10,6 +10,7 @@
 #include "base/heap.h"
 #include "base/min.h"
 #include "base/net/http_status.h"
+#include "base/net/local_proxy.h"
 #include "base/time_units.h"
 #include "server/gateway_worker.h"
 #include "server/queue_step.h"
@@ -29,6 +30,7 @@ struct call_waiter {
     uint64_t rights_version;         /* of the token, at the last join */
     uint64_t until_ms;
     raft_index joined_index; /* of the last join that was applied, or 0 */
+    raft_index fence;        /* of the lock that this request may report, or 0 */
     uint32_t unknowns_count;
     bool may_have_place;           /* or the lock that was granted to it */
     struct http_response *refusal; /* owned, or NULL; it is sent after the leave */
@@ -144,6 +146,18 @@ static void validate(struct call *call)
     submit(call, CLIENT_READ);
 }
 
+static void return_to_proxy(struct call *call)
+{
+    struct http_response response;
+
+    call->waiter->may_have_place = false;
+    http_response_init(&response, RK_REQUEST_SIZE_MAX);
+    http_response_text(&response, HTTP_STATUS_CONFLICT, "This may be a late copy of the request");
+    http_response_header_u64(&response, PROXY_QUEUE_HEADER, call->request.result.index);
+    api_seal_refusal(call->api.request->method, &response);
+    gateway_respond(call, &response);
+}
+
 static void refuse(struct call *call)
 {
     struct http_response *refusal = call->waiter->refusal;
@@ -183,7 +197,7 @@ static void look(struct call *call, struct finding *ret)
 {
     struct gateway_loop *loop = call->loop;
     struct sm_result *result = &call->request.result;
-    const struct call_waiter *waiter = call->waiter;
+    struct call_waiter *waiter = call->waiter;
     const struct sm_command_queue *command = &waiter->command;
     const struct sm_root *root = root_acquire(loop->gateway->board, loop->slots_first);
     const bool is_allowed = api_is_still_allowed(&call->api, root, &loop->view);
@@ -199,9 +213,11 @@ static void look(struct call *call, struct finding *ret)
     ret->facts.has_place = sm_queue_find(root, command->key, &command->session, &place);
     ret->facts.must_renew = rk_monotonic_ms() >= loop->queue_renewal_ms ||
                             waiter->owner != loop->queue_owner || !has_same_rights;
-    /* If the grant is another request's, a join removes it before the lock is reported. The write of a body does that too. */
-    const bool is_granted = fence != 0 && (sm_queue_grant(root, command->key) == command->ticket ||
-                                           (ret->facts.is_current && ret->facts.has_body));
+    /* If the grant is another request's, a join removes it before the lock is reported. A body is validated first, so that
+     * the other request can still give the lock back if both are refused. */
+    waiter->fence = sm_queue_grant(root, command->key) == command->ticket ? fence : 0;
+    const bool is_granted =
+        waiter->fence != 0 || (fence != 0 && ret->facts.is_current && ret->facts.has_body);
     if (!is_allowed) {
         ret->outcome = OUTCOME_REJECTED;
         http_response_init(&ret->denial, RK_REQUEST_SIZE_MAX);
@@ -252,6 +268,9 @@ static bool advance(struct call *call, struct finding *found)
     case STEP_VALIDATE:
         validate(call);
         break;
+    case STEP_WRITE:
+        submit(call, CLIENT_WRITE);
+        break;
     case STEP_LEAVE:
         leave(call);
         break;
@@ -266,6 +285,9 @@ static bool advance(struct call *call, struct finding *found)
         break;
     case STEP_REFUSE:
         refuse(call);
+        break;
+    case STEP_RETURN:
+        return_to_proxy(call);
         break;
     case STEP_INTERRUPT:
         interrupt(call, found->status);
@@ -287,6 +309,9 @@ static enum queue_outcome outcome_of(const struct client_request *request)
         if (reason == SM_DONE) {
             return request->result.fence != 0 ? OUTCOME_HELD : OUTCOME_DONE;
         }
+        if (reason == SM_STALE_INDEX) {
+            return OUTCOME_LATE;
+        }
         return reason == SM_LOCK_HELD || reason == SM_LOCK_DELAYED ? OUTCOME_TAKEN
                                                                    : OUTCOME_REJECTED;
     case RK_UNKNOWN:
@@ -307,6 +332,9 @@ static void join_record(struct call *call, enum queue_outcome outcome)
     struct call_waiter *waiter = call->waiter;
     const bool is_done = outcome == OUTCOME_DONE || outcome == OUTCOME_HELD;
 
+    if (is_done && waiter->joined_index == 0 && waiter->command.after != 0) {
+        waiter->command.after = call->request.result.index; /* its own mark */
+    }
     waiter->may_have_place |= is_done || outcome == OUTCOME_UNKNOWN;
     waiter->joined_index = is_done ? call->request.result.index : waiter->joined_index;
     if (is_done && waiter->owner == call->loop->queue_owner) {
@@ -329,6 +357,7 @@ bool gateway_queue_complete(struct call *call)
     } else if (waiter->step == STEP_WRITE) {
         waiter->step = STEP_VALIDATE; /* gateway_retry() has begun the request again */
     }
+    waiter->fence = found.outcome == OUTCOME_HELD ? request->result.fence : waiter->fence;
     if (waiter->step == STEP_JOIN) {
         join_record(call, found.outcome);
         found.index = call->loop->view.last_applied;
@@ -363,8 +392,12 @@ bool gateway_queue_begin(struct call *call)
     if (call->waiter == NULL) {
         waiter_new(call);
     }
-    struct finding found = {
-        .outcome = OUTCOME_READY, .facts = facts_of(call), .index = call->loop->view.last_applied};
+    const struct call_waiter *waiter = call->waiter;
+    const bool must_join = waiter->step != STEP_BEGIN &&
+                           (waiter->fence == 0 || waiter->fence != call->api.queue_fence);
+    struct finding found = {.outcome = must_join ? OUTCOME_TAKEN : OUTCOME_READY,
+                            .facts = facts_of(call),
+                            .index = call->loop->view.last_applied};
 
     return advance(call, &found);
 }
@@ -373,6 +406,9 @@ bool gateway_queue_delays(struct call *call, struct http_response *response)
 {
     struct call_waiter *waiter = call->waiter;
 
+    if (waiter->command.after != 0 && response->status == HTTP_STATUS_OK) {
+        http_response_header_u64(response, PROXY_QUEUE_HEADER, call->request.result.index);
+    }
     if (!waiter->may_have_place || response->status == HTTP_STATUS_OK) {
         return false;
     }

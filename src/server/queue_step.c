@@ -8,15 +8,16 @@
 
 static const uint32_t successors[] = {
     [STEP_BEGIN] = TO(JOIN) | TO(LEAVE) | TO(FALSE),
-    [STEP_JOIN] =
-        TO(JOIN) | TO(LOOK) | TO(PAUSE) | TO(VALIDATE) | TO(LEAVE) | TO(REPORT) | TO(INTERRUPT),
+    [STEP_JOIN] = TO(JOIN) | TO(LOOK) | TO(PAUSE) | TO(VALIDATE) | TO(LEAVE) | TO(REPORT) |
+                  TO(RETURN) | TO(INTERRUPT),
     [STEP_LOOK] = TO(JOIN) | TO(WAIT) | TO(PAUSE) | TO(VALIDATE) | TO(LEAVE) | TO(REPORT) |
                   TO(FALSE) | TO(DENY) | TO(INTERRUPT),
     [STEP_WAIT] = TO(LOOK) | TO(INTERRUPT),
     [STEP_PAUSE] = TO(LOOK) | TO(INTERRUPT),
-    [STEP_VALIDATE] = TO(WRITE) | TO(LEAVE) | TO(PASS) | TO(FALSE) | TO(INTERRUPT),
-    [STEP_WRITE] = TO(JOIN) | TO(VALIDATE) | TO(LEAVE) | TO(PASS) | TO(FALSE) | TO(INTERRUPT),
-    [STEP_LEAVE] = TO(VALIDATE) | TO(LEAVE) | TO(REPORT) | TO(FALSE) | TO(REFUSE) | TO(INTERRUPT),
+    [STEP_VALIDATE] = TO(JOIN) | TO(VALIDATE) | TO(WRITE) | TO(LEAVE) | TO(PASS) | TO(INTERRUPT),
+    [STEP_WRITE] = TO(JOIN) | TO(VALIDATE) | TO(WRITE) | TO(LEAVE) | TO(PASS) | TO(INTERRUPT),
+    [STEP_LEAVE] =
+        TO(VALIDATE) | TO(LEAVE) | TO(REPORT) | TO(FALSE) | TO(REFUSE) | TO(RETURN) | TO(INTERRUPT),
 };
 
 static bool is_over(const struct queue_facts *facts)
@@ -50,6 +51,9 @@ static enum queue_step after_join(enum queue_outcome outcome, const struct queue
     if (is_cut_off(outcome)) {
         return STEP_INTERRUPT;
     }
+    if (outcome == OUTCOME_LATE) {
+        return STEP_RETURN;
+    }
     if (outcome == OUTCOME_TAKEN || outcome == OUTCOME_RESTORING ||
         (outcome == OUTCOME_BUSY && facts->may_have_place)) {
         return STEP_PAUSE;
@@ -80,19 +84,12 @@ static enum queue_step after_look(enum queue_outcome outcome, const struct queue
     return !facts->has_place || facts->must_renew ? STEP_JOIN : STEP_WAIT;
 }
 
-static enum queue_step after_validation(enum queue_outcome outcome, const struct queue_facts *facts)
+/* For the validation of a body and for its write. A hang-up gives the lock back even after the write. */
+static enum queue_step after_body(enum queue_outcome outcome, const struct queue_facts *facts)
 {
-    if (outcome == OUTCOME_READY) {
-        return facts->has_hung_up ? give_up(facts) : STEP_WRITE;
-    }
-    if (facts->has_hung_up) {
+    if (facts->has_hung_up || (outcome == OUTCOME_TAKEN && facts->is_time_over)) {
         return STEP_LEAVE;
     }
-    return is_cut_off(outcome) ? STEP_INTERRUPT : STEP_PASS;
-}
-
-static enum queue_step after_write(enum queue_outcome outcome, const struct queue_facts *facts)
-{
     if (outcome == OUTCOME_UNKNOWN && facts->may_repeat) {
         return STEP_VALIDATE;
     }
@@ -100,15 +97,18 @@ static enum queue_step after_write(enum queue_outcome outcome, const struct queu
         return STEP_INTERRUPT;
     }
     if (outcome == OUTCOME_TAKEN) {
-        return is_over(facts) ? give_up(facts) : STEP_JOIN;
+        return STEP_JOIN;
     }
-    return STEP_PASS;
+    return outcome == OUTCOME_READY ? STEP_WRITE : STEP_PASS;
 }
 
 static enum queue_step after_leave(enum queue_outcome outcome, const struct queue_facts *facts)
 {
     if (outcome == OUTCOME_UNKNOWN && facts->may_repeat) {
         return STEP_LEAVE;
+    }
+    if (outcome == OUTCOME_LATE) {
+        return STEP_RETURN;
     }
     if (outcome != OUTCOME_DONE && outcome != OUTCOME_HELD) {
         return STEP_INTERRUPT; /* a refusal would claim that the request has had no effect */
@@ -131,9 +131,8 @@ static enum queue_step decide(enum queue_step step, enum queue_outcome outcome,
     case STEP_LOOK:
         return after_look(outcome, facts);
     case STEP_VALIDATE:
-        return after_validation(outcome, facts);
     case STEP_WRITE:
-        return after_write(outcome, facts);
+        return after_body(outcome, facts);
     case STEP_LEAVE:
         return after_leave(outcome, facts);
     default:

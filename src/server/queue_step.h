@@ -22,6 +22,7 @@ enum queue_step {
     STEP_FALSE,     /* the session has neither the lock nor this request's place */
     STEP_DENY,      /* the token has lost its right */
     STEP_REFUSE,    /* sends the error that has waited for the leave */
+    STEP_RETURN,    /* to the proxy, which sends the request again unless it was a late copy */
     STEP_INTERRUPT, /* fails without a leave, and lets the place lapse */
 };
 
@@ -29,7 +30,8 @@ enum queue_outcome {
     OUTCOME_DONE,
     OUTCOME_HELD,     /* done, and the request may report the lock */
     OUTCOME_READY,    /* of STEP_VALIDATE: the acquire can be proposed */
-    OUTCOME_TAKEN,    /* by another session, or delayed */
+    OUTCOME_TAKEN,    /* or delayed; for a body, the request has no confirmed lock */
+    OUTCOME_LATE,     /* the session may have sent a newer request */
     OUTCOME_REJECTED, /* by the state machine for another reason, or by the token in a look */
     OUTCOME_UNKNOWN,
     OUTCOME_NO_LEADER,

@@ -2,6 +2,7 @@
 
 #include "base/le.h"
 #include "base/min.h"
+#include "statemachine/levels.h"
 #include "statemachine/queue_rows.h"
 
 enum { NUMBER_SIZE = 8 };
@@ -47,7 +48,9 @@ bool queue_row_is_legal(const struct omap_entry *row)
     }
     switch (*row->key.data) {
     case QUEUE_ROW_GRANT:
-        return row->value.size == 0;
+        return row->value.size <= 1;
+    case QUEUE_ROW_MARK:
+        return row->key.size == 1 + RK_UUID_SIZE + NUMBER_SIZE && row->value.size == 0;
     case QUEUE_ROW_OWNER:
         return row->key.size == 1 + NUMBER_SIZE && row->value.size == 0;
     case QUEUE_ROW_PLACE:
@@ -134,13 +137,19 @@ bool queue_next(const struct omap_node *rows, const struct queue *queue, raft_in
     return queue_find(rows, queue, &session, ret);
 }
 
+uint64_t queue_row_flags(const struct omap_node *rows, struct rk_bytes key)
+{
+    struct omap_entry row;
+
+    (void)row_find(rows, key, &row);
+    return row.flags;
+}
+
 uint64_t queue_grant(const struct omap_node *rows, struct rk_bytes key)
 {
     struct queue_key name;
-    struct omap_entry row;
 
-    (void)row_find(rows, queue_key_begin(&name, QUEUE_ROW_GRANT, key), &row);
-    return row.flags;
+    return queue_row_flags(rows, queue_key_begin(&name, QUEUE_ROW_GRANT, key));
 }
 
 bool sm_queue_find(const struct sm_root *root, struct rk_bytes key, const struct rk_uuid *session,
@@ -162,6 +171,26 @@ bool sm_queue_next(const struct sm_root *root, struct rk_bytes key, raft_index a
 uint64_t sm_queue_grant(const struct sm_root *root, struct rk_bytes key)
 {
     return queue_grant(root->queues, key);
+}
+
+bool sm_queue_keeps_value(const struct sm_root *root, const struct sm_kv_op *op)
+{
+    struct queue_key name;
+    struct omap_entry row;
+
+    return op->verb == SM_KV_UNLOCK && op->value.size == 0 &&
+           row_find(root->queues, queue_key_begin(&name, QUEUE_ROW_GRANT, op->key), &row) &&
+           row.value.size == 0 && sm_rules_at(root->feature_level).releases_keep_values;
+}
+
+raft_index sm_queue_event_index(const struct sm_root *root, const struct sm_event *event)
+{
+    struct omap_entry row;
+    const bool is_handed_over =
+        row_find(root->locks, event->key, &row) && row.create_index == event->index &&
+        row_find(root->kv, event->key, &row) && row.lock_index != event->lock_index;
+
+    return is_handed_over ? event->index - 1 : event->index;
 }
 
 bool sm_queue_next_key(const struct sm_root *root, struct omap_cut cut, struct rk_bytes *ret)

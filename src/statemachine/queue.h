@@ -9,6 +9,7 @@
 #define RK_STATEMACHINE_QUEUE_H
 
 #include "omap/omap.h"
+#include "statemachine/command.h"
 #include "statemachine/query.h"
 
 /* The state machine's results depend on these values, so changing one needs a new feature level. */
@@ -44,6 +45,13 @@ bool sm_queue_next(const struct sm_root *root, struct rk_bytes key, raft_index a
 
 /* Returns the ticket for which the queue gave out the key's lock, or 0 if another request has since acquired it again. */
 uint64_t sm_queue_grant(const struct sm_root *root, struct rk_bytes key);
+
+/* Whether `op` releases a lock without a value, and no acquire of that holder has stored one. */
+bool sm_queue_keeps_value(const struct sm_root *root, const struct sm_kv_op *op);
+
+/* Returns the modify index to report for a put event. It is lowered by 1 if the same log entry gave the key to its present
+ * holder afterwards, so that a cas with it fails. */
+raft_index sm_queue_event_index(const struct sm_root *root, const struct sm_event *event);
 
 /* Finds the first key after the cut that has a queue or a lock delay, which may be over. *ret borrows from the root. Returns false
  * at the end. */

@@ -2,8 +2,10 @@
  *
  * Whatever frees a lock only makes its queue due. The hand-overs follow at the end of the entry, so a transaction never sees one.
  * If a queue is due later, the leader proposes an expiry at that time. */
+#include "base/hash.h"
 #include "base/le.h"
 #include "base/min.h"
+#include "statemachine/levels.h"
 #include "statemachine/queue_rows.h"
 #include "statemachine/sm_internal.h"
 
@@ -156,6 +158,51 @@ static void lease_renew(struct sm *sm, uint64_t owner)
             (struct omap_entry){.key = key, .flags = sm_time_add(now_of(sm), SM_QUEUE_LEASE_MS)});
 }
 
+/* --- marks: the index of a session's newest request, against late copies of earlier ones --- */
+
+static struct rk_bytes mark_key(struct queue_key *name, struct rk_bytes key,
+                                const struct rk_uuid *session)
+{
+    (void)queue_key_begin(name, QUEUE_ROW_MARK, queue_session_bytes(session));
+    return queue_key_add(name, rk_hash(0, key) % QUEUE_GROUPS_COUNT);
+}
+
+static void mark_put(struct sm *sm, struct rk_bytes key, const struct rk_uuid *session)
+{
+    struct queue_key name;
+
+    row_put(sm, (struct omap_entry){.key = mark_key(&name, key, session),
+                                    .flags = entry_of(sm)->index});
+}
+
+/* A request that owns the place or the grant has no successor for that key. */
+static bool may_be_late(const struct sm *sm, const struct sm_command_queue *command)
+{
+    struct queue_key name;
+    struct sm_waiter waiter;
+    struct queue queue;
+
+    if (command->after == 0 ||
+        command->after >=
+            queue_row_flags(sm->queues.root, mark_key(&name, command->key, &command->session))) {
+        return false;
+    }
+    if (place_find(sm, command->key, &command->session, &queue, &waiter)) {
+        /* An older request that only renews its lease changes nothing. */
+        return waiter.ticket != command->ticket &&
+               (!command->is_repeat || waiter.lapse_ms <= now_of(sm));
+    }
+    return queue_grant(sm->queues.root, command->key) != command->ticket;
+}
+
+void sm_queue_release_failed(struct sm *sm, const struct sm_kv_op *op)
+{
+    if (sm_rules_at(sm->feature_level).releases_void_copies &&
+        sm_session_exists(sm, &op->session)) {
+        mark_put(sm, op->key, &op->session);
+    }
+}
+
 /* --- what happens to locks --- */
 
 static void grant_remove(struct sm *sm, struct rk_bytes key)
@@ -163,6 +210,28 @@ static void grant_remove(struct sm *sm, struct rk_bytes key)
     struct queue_key name;
 
     (void)omap_delete(&sm->queues, queue_key_begin(&name, QUEUE_ROW_GRANT, key));
+}
+
+static void grant_put(struct sm *sm, struct rk_bytes key, uint64_t ticket, bool has_body)
+{
+    struct queue_key name;
+
+    row_put(sm, (struct omap_entry){.key = queue_key_begin(&name, QUEUE_ROW_GRANT, key),
+                                    .value = has_body ? rk_bytes_of("b") : nothing,
+                                    .flags = ticket});
+}
+
+void sm_queue_store_body(struct sm *sm, const struct sm_kv_op *op, struct sm_result *ret)
+{
+    const struct sm_root root = sm_view(sm);
+    const uint64_t ticket = queue_grant(sm->queues.root, op->key);
+
+    if (sm_lock_fence(&root, op->key, &op->session) != op->index) {
+        ret->reason = SM_LOCK_HELD;
+        return;
+    }
+    sm_lock_take(sm, entry_of(sm), op, ret);
+    grant_put(sm, op->key, ticket, true);
 }
 
 void sm_queue_acquired(struct sm *sm, struct rk_bytes key, const struct rk_uuid *session)
@@ -259,6 +328,8 @@ void sm_queue_end_session(struct sm *sm, const struct rk_uuid *session)
             place_remove(sm, &queue, &waiter);
         }
     }
+    (void)omap_delete_prefix(&sm->queues,
+                             queue_key_begin(&name, QUEUE_ROW_MARK, queue_session_bytes(session)));
 }
 
 /* --- hand-overs --- */
@@ -275,14 +346,12 @@ static void grant(struct sm *sm, struct rk_bytes key, const struct sm_waiter *wa
 {
     struct sm_kv_op op = acquire_of(key, &waiter->session);
     struct omap_entry old;
-    struct queue_key name;
 
     op.flags = sm_kv_find(sm, key, &old) ? old.flags : waiter->flags;
     op.value = old.value;
     sm->cause = SM_CAUSE_ACQUIRE;
     sm_lock_take(sm, entry_of(sm), &op, ret);
-    row_put(sm, (struct omap_entry){.key = queue_key_begin(&name, QUEUE_ROW_GRANT, key),
-                                    .flags = waiter->ticket});
+    grant_put(sm, key, waiter->ticket, false);
 }
 
 /* Each step makes the queue due later, or removes its first place. */
@@ -357,10 +426,15 @@ static bool report_held(struct sm *sm, const struct sm_command_queue *command,
                         struct sm_result *ret)
 {
     const struct sm_root root = sm_view(sm);
+    const struct sm_kv_op release = {.verb = SM_KV_UNLOCK, .key = command->key};
 
     ret->fence = sm_lock_fence(&root, command->key, &command->session);
     if (ret->fence != 0 && queue_grant(sm->queues.root, command->key) != command->ticket) {
-        grant_remove(sm, command->key);
+        if (sm_queue_keeps_value(&root, &release)) {
+            grant_put(sm, command->key, 0, false);
+        } else {
+            grant_remove(sm, command->key);
+        }
     }
     return ret->fence != 0;
 }
@@ -415,6 +489,10 @@ void sm_queue_join(struct sm *sm, const struct sm_command_queue *command, struct
     struct sm_waiter before;
     struct queue queue;
 
+    if (may_be_late(sm, command)) {
+        ret->reason = SM_STALE_INDEX;
+        return;
+    }
     if (place_find(sm, command->key, &command->session, &queue, &before)) {
         if (!command->is_repeat || before.ticket == command->ticket ||
             before.lapse_ms <= now_of(sm)) {
@@ -427,6 +505,9 @@ void sm_queue_join(struct sm *sm, const struct sm_command_queue *command, struct
     if (ret->reason == SM_DONE) {
         lease_renew(sm, command->owner);
     }
+    if (ret->reason == SM_DONE && command->after != 0 && !command->is_repeat) {
+        mark_put(sm, command->key, &command->session);
+    }
 }
 
 void sm_queue_leave(struct sm *sm, const struct sm_command_queue *command, struct sm_result *ret)
@@ -438,6 +519,9 @@ void sm_queue_leave(struct sm *sm, const struct sm_command_queue *command, struc
         if (waiter.ticket == command->ticket) {
             place_remove(sm, &queue, &waiter);
         }
+    } else if (!command->gives_back && sm_lock_is_of(sm, command->key, &command->session) &&
+               may_be_late(sm, command)) {
+        ret->reason = SM_STALE_INDEX;
     } else if (!command->gives_back) {
         (void)report_held(sm, command, ret);
     } else if (queue_grant(sm->queues.root, command->key) == command->ticket) {

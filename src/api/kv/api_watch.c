@@ -15,6 +15,7 @@
 #include "base/heap.h"
 #include "base/text/parse.h"
 #include "statemachine/command.h"
+#include "statemachine/queue.h"
 
 enum phase {
     PHASE_START, /* nothing was sent yet */
@@ -212,7 +213,8 @@ static void render_delete(const struct sm_event *event, struct rk_buf *chunk)
     sse_end(chunk, &json);
 }
 
-static void render_event(const struct sm_event *event, struct rk_buf *chunk)
+static void render_event(const struct sm_root *root, const struct sm_event *event,
+                         struct rk_buf *chunk)
 {
     const struct sm_event_place place = {
         .index = event->index,
@@ -229,7 +231,7 @@ static void render_event(const struct sm_event *event, struct rk_buf *chunk)
         .value = event->value,
         .flags = event->flags,
         .create_index = event->create_index,
-        .modify_index = event->index,
+        .modify_index = sm_queue_event_index(root, event),
         .lock_index = event->lock_index,
     };
     render_put(&entry, sm_cause_text(event->cause), chunk);
@@ -319,7 +321,7 @@ static enum api_events_status follow(struct api_events *events, const struct sm_
         events->place.index = event.index;
         events->place.sequence = event.is_last ? SM_EVENT_SEQUENCE_LAST : event.sequence;
         if (concerns(events, &event)) {
-            render_event(&event, chunk);
+            render_event(root, &event, chunk);
         }
     }
     return API_EVENTS_MORE;

@@ -14,8 +14,9 @@
     "X-Raftkv-Relayed" /* the request is a client's, and not the proxy's own */
 #define PROXY_NODE_HEADER        "X-Raftkv-Node"        /* the name of the caller's machine */
 #define PROXY_MAINTENANCE_HEADER "X-Raftkv-Maintenance" /* registers an instance in maintenance */
-#define PROXY_QUEUE_HEADER \
-    "X-Raftkv-Proxy-Queue" /* the proxy can wait for an acquire with ?queue */
+/* In an acquire with ?queue, PROXY_QUEUE_AFTER and the latest index that a response had in this header. */
+#define PROXY_QUEUE_HEADER "X-Raftkv-Proxy-Queue"
+#define PROXY_QUEUE_AFTER  "after "
 /* These are only in the proxy's own requests: see api/agent/agent_proxy.h. */
 #define PROXY_COMPARE_HEADER "X-Raftkv-Compare"
 #define PROXY_CLAIM_HEADER \

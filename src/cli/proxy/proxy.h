@@ -17,6 +17,7 @@ struct proxy {
     TAILQ_HEAD(, relay) writes; /* the ordinary ones, oldest first */
     uint64_t overtaker_ms;      /* when a write was read that may be ahead of unread ones, or 0 */
     uint64_t tick_ms;           /* when proxy_relays_tick() is due */
+    uint64_t queue_index;       /* the latest PROXY_QUEUE_HEADER in a response */
     uint32_t waits_count;       /* blocking queries and streams */
     uint32_t waits_max;
     bool is_stopping;       /* ends those */

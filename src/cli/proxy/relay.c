@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/heap.h"
 #include "base/min.h"
+#include "base/net/blocking_wait.h"
 #include "base/net/http_status.h"
 #include "cli/proxy/registrations.h"
 #include "cli/proxy/relay_internal.h"
@@ -247,6 +248,12 @@ static void request_prepare(struct relay *relay, const struct proxy_member *memb
 
     request->is_inspected =
         proxy->name != NULL && request->is_lookup && proxy_lookups_are_recovering(&proxy->lookups);
+    if (request->is_queued) {
+        request->queue_after = rk_max_u64(rk_max_u64(request->queue_after, proxy->queue_index), 1);
+        relay->slice_end_ms = now_ms + BLOCKING_QUEUE_SLICE_MS;
+        request->is_sliced = /* the address may be a load balancer's */
+            !member->is_listed && relay->slice_end_ms < relay->began_ms + request->wait_ms;
+    }
     if (is_undecided(relay)) {
         write_key_repeat(request->own_key);
     }
@@ -398,6 +405,21 @@ static bool begins_again(struct relay *relay, const struct proxy_answer *answer)
     return true;
 }
 
+/* Whether a queued acquire must go on, because the member took it for a late copy, or because only its slice is over. */
+static bool waits_on(struct relay *relay, const struct proxy_answer *answer)
+{
+    const uint64_t index = proxy_answer_number(answer, PROXY_QUEUE_HEADER);
+
+    if (index != 0) {
+        relay->proxy->queue_index = relay->request.queue_after = index;
+    }
+    if (answer->status == HTTP_STATUS_OK) {
+        return relay->request.is_sliced && rk_monotonic_ms() >= relay->slice_end_ms &&
+               proxy_answer_number(answer, "X-Raftkv-Fence") == 0;
+    }
+    return index != 0;
+}
+
 static void answer_deliver(struct relay *relay, struct proxy_answer *answer)
 {
     if (best_health(relay) == PROXY_READY) {
@@ -446,6 +468,10 @@ static void on_done(void *context, CURLcode code)
             relay->is_degraded = true;
             relay->failed_members = 0;
         }
+    } else if (relay->request.is_queued && waits_on(relay, answer)) {
+        relay->may_be_applied = true;
+        relay->failed_members = 0;
+        relay->served_ms = rk_monotonic_ms();
     } else if (begins_again(relay, answer)) {
         relay->may_be_applied = false;
         relay->failed_members = 0;

@@ -36,6 +36,7 @@ struct relay {
     /* Of a queued acquire. Closing a connection would end the place, so attempts that the proxy has left stay open. */
     struct proxy_fetch *lingering[PROXY_LINGERING_MAX]; /* a ring; NULL in unused slots */
     uint32_t left_count;                                /* all such attempts */
+    uint64_t slice_end_ms; /* of the running attempt, if request.is_sliced */
 
     /* Of an ordinary write. */
     TAILQ_ENTRY(relay) order;

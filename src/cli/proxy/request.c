@@ -335,7 +335,8 @@ char *proxy_request_target(const struct proxy_request *request, uint64_t elapsed
                            bool adds_cached)
 {
     const char *original = request->target;
-    const bool shortens_wait = request->is_blocking && elapsed_ms > 0;
+    const bool shortens_wait = request->is_blocking && (elapsed_ms > 0 || request->is_sliced);
+    const uint64_t rest_ms = request->wait_ms > elapsed_ms ? request->wait_ms - elapsed_ms : 1;
     const char *wait = request->is_queued ? "queue" : "wait";
     const char *node = request->takes_node && request->node == NULL ? request->machine : NULL;
     char separator = '?';
@@ -361,7 +362,7 @@ char *proxy_request_target(const struct proxy_request *request, uint64_t elapsed
     }
     if (shortens_wait) { /* wait=0 would select the default */
         rk_buf_printf(&target, "&%s=%" PRIu64 "ms", wait,
-                      request->wait_ms > elapsed_ms ? request->wait_ms - elapsed_ms : 1);
+                      request->is_sliced ? BLOCKING_QUEUE_SLICE_MS : rest_ms);
     }
     if (adds_cached) {
         rk_buf_printf(&target, "%ccached", separator);
@@ -430,7 +431,9 @@ struct curl_slist *proxy_request_headers(const struct proxy_request *request)
         header_add(&headers, PROXY_LOCAL_HEADER, request->local_checks);
     }
     if (request->is_queued) {
-        header_add(&headers, PROXY_QUEUE_HEADER, "1");
+        char after[sizeof(PROXY_QUEUE_AFTER "18446744073709551615")];
+        (void)snprintf(after, sizeof(after), PROXY_QUEUE_AFTER "%" PRIu64, request->queue_after);
+        header_add(&headers, PROXY_QUEUE_HEADER, after);
     }
     if (request->own_key[0] != '\0') {
         header_add(&headers, "Idempotency-Key", request->own_key);

@@ -38,6 +38,8 @@ struct proxy_request {
     char *node;          /* its own ?node=, or NULL */
 
     /* What the relay adds. */
+    uint64_t queue_after;         /* for PROXY_QUEUE_HEADER */
+    bool is_sliced;               /* this attempt waits for only BLOCKING_QUEUE_SLICE_MS */
     const char *machine;          /* the proxy's name, or NULL */
     const char *own_host;         /* of an errand; replaces ?node=, or removes it if it is "" */
     const char *local_checks;     /* of an errand, for PROXY_LOCAL_HEADER; usually NULL */

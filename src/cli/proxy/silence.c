@@ -20,10 +20,11 @@ static uint64_t open_ended_end_ms(const struct relay *relay)
     if (proxy_request_has_path(request, "/v1/agent/monitor")) {
         return UINT64_MAX; /* a log can be silent for any time */
     }
+    if (request->is_sliced) {
+        return relay->active_ms + BLOCKING_QUEUE_REPEAT_MS;
+    }
     if (request->is_queued) { /* a node responds when the wait is over */
-        const uint64_t end_ms =
-            rk_max_u64(relay->began_ms + request->wait_ms, relay->active_ms) + PROXY_PLACE_MS;
-        return relay->member->is_listed ? end_ms : rk_min_u64(end_ms, relay->active_ms + WATCH_MS);
+        return rk_max_u64(relay->began_ms + request->wait_ms, relay->active_ms) + PROXY_PLACE_MS;
     }
     /* Repeating a query costs a handshake. A member's own address is no load balancer, so it is spared that. */
     if (request->is_stream || (request->is_blocking && !relay->member->is_listed)) {

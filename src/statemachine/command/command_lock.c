@@ -1,11 +1,12 @@
 /* command_lock.c -- sets a key and acquires or releases its lock. The lock table is in sm_lock.c.
  *
- *     4 the operation (kv_op.c), with the verb lock or unlock */
+ *     4 the operation (kv_op.c), with the verb lock or unlock. A lock with an index is for sm_queue_store_body(). */
 #include "statemachine/access/authorize.h"
 #include "statemachine/access/subjects.h"
 #include "statemachine/command_kind.h"
 #include "statemachine/growth.h"
 #include "statemachine/key_visitor.h"
+#include "statemachine/queue_rows.h"
 #include "statemachine/sm_internal.h"
 
 static void encode(const struct sm_command *command, struct rk_buf *buf)
@@ -50,6 +51,20 @@ static enum sm_reason give_back_check(const struct sm *sm, const struct sm_kv_op
     return sm_lock_is_of(sm, op->key, &op->session) ? SM_DONE : SM_NOT_HOLDER;
 }
 
+static void give_back(struct sm *sm, const struct sm_place *place, struct sm_kv_op op,
+                      struct sm_result *ret)
+{
+    const struct sm_root root = sm_view(sm);
+    struct omap_entry old;
+
+    if (sm_queue_keeps_value(&root, &op) && sm_kv_find(sm, op.key, &old)) {
+        op.value = old.value;
+        op.flags = op.flags != 0 ? op.flags : old.flags;
+    }
+    sm_lock_give_back(sm, place, &op, ret);
+    ret->modify_index = sm_queue_reported_index(sm, op.key, ret->modify_index);
+}
+
 static void apply(struct sm *sm, const struct sm_place *place, const struct sm_command *command,
                   struct sm_result *ret)
 {
@@ -58,6 +73,10 @@ static void apply(struct sm *sm, const struct sm_place *place, const struct sm_c
     const bool takes = op->verb == SM_KV_LOCK;
 
     sm->cause = takes ? SM_CAUSE_ACQUIRE : SM_CAUSE_RELEASE;
+    if (takes && op->index != 0) {
+        sm_queue_store_body(sm, op, ret);
+        return;
+    }
     ret->reason = takes ? take_check(sm, place, op) : give_back_check(sm, op);
     if (ret->reason != SM_DONE) {
         (void)sm_kv_find(sm, op->key, &old);
@@ -65,8 +84,10 @@ static void apply(struct sm *sm, const struct sm_place *place, const struct sm_c
     } else if (takes) {
         sm_lock_take(sm, place, op, ret);
     } else {
-        sm_lock_give_back(sm, place, op, ret);
-        ret->modify_index = sm_queue_reported_index(sm, op->key, ret->modify_index);
+        give_back(sm, place, *op, ret);
+    }
+    if (ret->reason == SM_NOT_HOLDER) {
+        sm_queue_release_failed(sm, op);
     }
 }
 
@@ -94,7 +115,7 @@ static void measure(struct sm_growth *growth, const struct sm_command *command)
 
 static bool visit_keys(const struct sm_key_visitor *visitor, const struct sm_command *command)
 {
-    return sm_visit_op(visitor, &command->op);
+    return sm_queue_keeps_value(visitor->root, &command->op) || sm_visit_op(visitor, &command->op);
 }
 
 const struct sm_command_kind sm_kind_kv_op = {

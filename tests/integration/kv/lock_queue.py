@@ -227,6 +227,32 @@ def test_a_former_holder_cannot_delete_its_successors_lock():
         same(node.request("DELETE", f"/v1/kv/k?cas={indexes[-1]}").body, b"true", "without a successor")
 
 
+def test_the_index_of_a_streamed_release_cannot_delete_the_next_lock():
+    with started() as cluster:
+        node = cluster.nodes[0]
+        first, waiter = hold(node, "k"), Waiter(node, "k")
+        with contextlib.closing(http.client.HTTPConnection(node.client, timeout=TIMEOUT_S)) as stream:
+            stream.request("GET", "/v1/watch/k")
+            events = (json.loads(line[5:]) for line in stream.getresponse() if b"ModifyIndex" in line)
+            index = release(node, "k", first)
+            same([(event["Cause"], event["ModifyIndex"]) for event in (next(events), next(events))],
+                 [("release", index), ("acquire", waiter.fence())])
+        same(node.request("DELETE", f"/v1/kv/k?cas={index}").body, b"false")
+
+
+def test_a_release_without_a_body_keeps_a_value_that_has_a_schema():
+    with started() as cluster:
+        node = cluster.nodes[0]
+        node.request("PUT", "/v1/kv/s/k?flags=7", "1")
+        same(node.request("PUT", "/v1/schema/s/", {"type": "number"}).status, 200)
+        own = session(node)
+        same(node.request("PUT", f"/v1/kv/s/k?acquire={own}&queue=1m").body, b"true")
+        release(node, "s/k", own)
+        same((value(node, "s/k"), entry(node, "s/k")["Flags"]), (b"1", 7))
+        refused = node.request("PUT", f"/v1/kv/s/k?release={hold(node, 's/k', '2')}")
+        check(refused.status >= 400, "the release of a plain lock emptied the value")
+
+
 def test_a_refused_body_gives_the_lock_back():
     with started() as cluster:
         node = cluster.nodes[0]

@@ -67,15 +67,23 @@ def test_only_a_valid_queued_acquire_is_marked_and_gets_no_key() -> None:
             got = proxy.request(method, f"/v1/{target}", headers={"X-Raftkv-Proxy-Queue": "own"})
             [(_, headers)] = writes
             same((got.body, headers.get_all("X-Raftkv-Proxy-Queue"), "Idempotency-Key" in headers),
-                 (b"false", ["1"] if is_queued else None, not is_queued), target)
+                 (b"false", ["after 1"] if is_queued else None, not is_queued), target)
             writes.clear()
 
 
 def test_a_repeated_acquire_waits_for_the_remaining_time() -> None:
     with faked(1) as (writes, proxy):
-        same(proxy.request("PUT", "/v1/kv/a?queue=1h&acquire=s").body, b"false")
+        same(proxy.request("PUT", "/v1/kv/a?queue=10s&acquire=s").body, b"false")
         remaining = re.fullmatch(r"/v1/kv/a\?acquire=s&queue=(\d+)ms", writes[1][0])
-        check(remaining and 3500000 < int(remaining[1]) < 3600000, writes[1][0])
+        check(remaining and 0 < int(remaining[1]) < 10000, writes[1][0])
+
+
+def test_a_wait_at_a_load_balancer_is_a_series_of_short_requests() -> None:
+    with balanced(RAFTKVD, RAFTKV, "127.0.0.1:1") as (node, balancer, proxy):
+        lock = Lock(node, "xy")
+        waiting = {"x": lock.enter(proxy, "x"), "y": lock.enter(node, "y")}
+        wait_for("two repetitions", lambda: sum(b"queue=12000ms" in each for each in balancer.targets) > 3, 60)
+        lock.pass_on(waiting)
 
 
 def test_the_proxy_invents_no_result_when_the_time_is_over() -> None:
@@ -220,6 +228,20 @@ def test_a_copy_that_arrives_late_ends_no_wait() -> None:
         used.resume()
         wait_for("the member", lambda: used.request("PUT", "/v1/kv/b").status == 200)
         lock.pass_on(waiting)
+
+
+def test_a_late_copy_does_not_take_a_released_lock() -> None:
+    with proxied(1) as (node, _, proxy):
+        lock = Lock(node, "x")
+        target = f"/v1/kv/b?acquire={lock.ids['x']}&queue=1m"
+        for _ in range(2):
+            got = proxy.request("PUT", target)
+            same((got.body, got.headers["X-Raftkv-Proxy-Queue"]), (b"true", None))
+            lock.put(f"kv/b?release={lock.ids['x']}")
+        same(node.request("PUT", target, headers={"X-Raftkv-Proxy-Queue": "after 1"}).status, 409)
+        check("Session" not in node.json("/v1/kv/b")[0], "the copy has the lock")
+        node.request("PUT", f"/v1/kv/b?release={lock.ids['x']}")  # the proxy's index is now too low
+        same(proxy.request("PUT", target).body, b"true")
 
 
 def test_an_acquire_does_not_overtake_an_abandoned_release() -> None:

@@ -109,6 +109,12 @@ static void lock(struct world *world, const struct rk_frame *frame, const struct
         }
         return;
     }
+    if (op->index != 0) { /* the body of a queued acquire */
+        entry->accepted =
+            session != NULL && world->lock_holder == session && world->lock_fence == op->index;
+        entry->fence = entry->accepted ? op->index : 0;
+        return;
+    }
     const bool is_free = world->lock_holder == NULL && world->lock_delay_ms <= frame->time_ms;
     entry->accepted = session != NULL && (is_free || world->lock_holder == session);
     if (entry->accepted && world->lock_holder == NULL) {

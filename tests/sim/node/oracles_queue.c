@@ -293,8 +293,7 @@ static void check_true(struct world *world, const struct op *op)
         world_fail("O28", "operation %u was given token %" PRIu64 ", which is not its to use",
                    op->number, op->fence);
     }
-    /* A hang-up during the write of a body counts as one that comes after the response. */
-    if (op->is_hung_up && op->body[0] == '\0') {
+    if (op->is_hung_up) {
         world_fail("O28", "operation %u keeps the lock after its client hung up", op->number);
     }
     hold->is_reported = true;

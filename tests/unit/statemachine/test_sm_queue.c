@@ -403,8 +403,115 @@ START_TEST(commands_keep_their_encoding)
                "8301000001000000000000000000000000000000"
                "0200000000000000030000000000000004000000000000006b",
                &buf);
+    command.queue.after = 5;
+    ck_encoded(&command,
+               "8301020001000000000000000000000000000000"
+               "02000000000000000300000000000000040000000000000005000000000000006b",
+               &buf);
     rk_buf_done(&buf);
 }
+
+/* --- late copies, bodies and releases --- */
+
+static void level_raise(uint32_t level)
+{
+    quick_assert(
+        sm_do(sm, ++last_index,
+              &(struct sm_command){.type = SM_COMMAND_FEATURE_LEVEL, .feature_level.level = level})
+            .accepted);
+}
+
+static struct sm_result join_after(uint64_t ticket, raft_index after, bool is_repeat)
+{
+    return queue_do(SM_COMMAND_QUEUE_JOIN, "k", 1,
+                    (struct sm_command_queue){
+                        .ticket = ticket, .owner = OWNER, .after = after, .is_repeat = is_repeat});
+}
+
+static struct sm_result body_store(raft_index fence)
+{
+    return sm_do(sm, ++last_index,
+                 &(struct sm_command){.type = SM_COMMAND_KV_OP,
+                                      .op = {.verb = SM_KV_LOCK,
+                                             .key = bytes_of("k"),
+                                             .value = bytes_of("body"),
+                                             .index = fence,
+                                             .has_session = true,
+                                             .session = id_of(1)}});
+}
+
+START_TEST(late_copy_takes_no_lock_after_a_release)
+{
+    const struct sm_result taken = join_after(20, 1, false);
+
+    release("k", 1);
+    reload();
+    ck_assert_int_eq(join_after(10, 1, false).reason, SM_STALE_INDEX);
+    ck_assert_uint_eq(holder("k"), 0);
+    ck_assert_uint_ne(join_after(30, taken.index, false).fence, 0);
+    const struct sm_command_queue late = {.ticket = 10, .after = 1};
+    ck_assert_int_eq(queue_do(SM_COMMAND_QUEUE_LEAVE, "k", 1, late).reason, SM_STALE_INDEX);
+    destroy(1);
+    ck_assert_uint_eq(omap_total(sm_publish(sm).queues).count, 1); /* the owner's lease */
+}
+END_TEST
+
+START_TEST(earlier_copy_neither_takes_the_place_nor_regains_it_after_false)
+{
+    join_all("k", "2");
+    const raft_index first = join_after(10, 1, false).index;
+    ck_assert(join_after(10, 1, false).accepted); /* as after an unknown outcome */
+    ck_assert(join_after(20, last_index, false).accepted);
+    ck_assert_int_eq(join_after(5, 1, false).reason, SM_STALE_INDEX);
+    ck_assert(join_after(10, first, true).accepted);
+    (void)leave("k", 1, 20, false);
+    ck_assert_int_eq(join_after(10, first, true).reason, SM_STALE_INDEX);
+    ck_assert_str_eq(line("k"), "");
+}
+END_TEST
+
+START_TEST(failed_release_voids_a_request_that_is_on_its_way)
+{
+    level_raise(14 + (uint32_t)_i);
+    ck_assert(!lock_do(SM_KV_UNLOCK, "k", "", 1).accepted);
+    ck_assert_int_eq(join_after(10, 1, false).accepted, _i == 0);
+}
+END_TEST
+
+START_TEST(body_keeps_the_grant_and_takes_no_lock)
+{
+    const raft_index fence = join("k", 1).fence;
+
+    ck_assert_uint_eq(body_store(fence).fence, fence);
+    reload();
+    (void)leave("k", 1, 1, true);
+    ck_assert_uint_eq(holder("k"), 0);
+    ck_assert_int_eq(body_store(fence).reason, SM_LOCK_HELD);
+    join_all("k", "1");
+    ck_assert_int_eq(body_store(fence).reason, SM_LOCK_HELD);
+}
+END_TEST
+
+START_TEST(release_without_a_value_keeps_one_that_no_acquire_has_stored)
+{
+    enum { QUEUED, ASKED_TWICE, WITH_BODY, ACQUIRED_AGAIN, LEVEL_14 };
+    struct sm_kv_entry entry;
+
+    level_raise(_i == LEVEL_14 ? 14 : 15);
+    (void)put_key("k", "kept");
+    const raft_index fence = join("k", 1).fence;
+    if (_i == ASKED_TWICE) {
+        ck_assert(join_after(10, 0, false).accepted);
+    } else if (_i == WITH_BODY) {
+        ck_assert(body_store(fence).accepted);
+    } else if (_i == ACQUIRED_AGAIN) {
+        ck_assert(lock_do(SM_KV_LOCK, "k", "own", 1).accepted);
+    }
+    ck_assert(lock_do(SM_KV_UNLOCK, "k", "", 1).accepted);
+    ck_assert(get_key("k", &entry));
+    ck_assert_uint_eq(entry.value.size, _i <= ASKED_TWICE ? 4 : 0);
+}
+END_TEST
 
 /* --- random sequences --- */
 
@@ -518,6 +625,11 @@ TEST_SUITE(sm_queue)
     tcase_add_test(tcase, queues_are_bounded);
     tcase_add_test(tcase, longest_key_has_a_queue_in_an_image);
     tcase_add_test(tcase, hand_over_wakes_only_the_next_holder);
+    tcase_add_test(tcase, late_copy_takes_no_lock_after_a_release);
+    tcase_add_test(tcase, earlier_copy_neither_takes_the_place_nor_regains_it_after_false);
+    tcase_add_loop_test(tcase, failed_release_voids_a_request_that_is_on_its_way, 0, 2);
+    tcase_add_test(tcase, body_keeps_the_grant_and_takes_no_lock);
+    tcase_add_loop_test(tcase, release_without_a_value_keeps_one_that_no_acquire_has_stored, 0, 5);
     tcase_add_test(tcase, commands_keep_their_encoding);
     tcase_add_loop_test(tcase, random_clients_get_their_turns_in_order, 0, 8);
 }
