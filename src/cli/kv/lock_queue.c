@@ -4,14 +4,14 @@
 
 #include "base/clock.h"
 #include "base/min.h"
+#include "base/net/blocking_wait.h"
 #include "base/net/http_status.h"
 #include "base/text/parse.h"
 #include "base/text/slice.h"
 #include "cli/classify.h"
 
 enum {
-    QUEUE_MS = 60 * 1000, /* of one request, which is repeated after half of it */
-    RESPONSE_MS = 5000,   /* how much longer its response may take */
+    RESPONSE_MS = 5000, /* how much longer than its ?queue a response may take */
     /* A probe every 2 s that times out after 2 s finds a silent node well before the place lapses. */
     PROBE_MS = 2000,
     PROBE_WAIT_MS = 1000,
@@ -32,7 +32,8 @@ void lock_queue_leave(struct lock_queue *queue)
 static void request_send(struct lock_queue *queue, struct lock *lock, uint64_t until_ms)
 {
     const uint64_t now_ms = rk_boottime_ms();
-    const uint64_t queue_ms = until_ms > now_ms ? rk_min_u64(until_ms - now_ms, QUEUE_MS) : 1;
+    const uint64_t queue_ms =
+        until_ms > now_ms ? rk_min_u64(until_ms - now_ms, BLOCKING_QUEUE_SLICE_MS) : 1;
     struct client_request request = {.method = "PUT",
                                      .body = rk_bytes_of(lock->value != NULL ? lock->value : ""),
                                      .timeout_ms = (uint32_t)queue_ms + RESPONSE_MS,
@@ -54,7 +55,7 @@ static void request_send(struct lock_queue *queue, struct lock *lock, uint64_t u
     pending_send(&queue->pending, &request);
     rk_buf_done(&url);
     queue->sent_ms = now_ms;
-    queue->repeat_ms = now_ms + (QUEUE_MS / 2);
+    queue->repeat_ms = now_ms + BLOCKING_QUEUE_REPEAT_MS;
     queue->skips_count = lock->call.cli->nodes.skips_count;
 }
 

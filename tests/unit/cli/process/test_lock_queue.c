@@ -17,7 +17,7 @@ START_TEST(waiter_stays_in_the_queue_through_failures)
         {.part = "PUT /v1/locks/", .answer = "", .times = 1},
         {.part = "PUT /v1/locks/", .answer = UNKNOWN, .times = 1},
         {.part = "PUT /v1/locks/", .answer = OK_JSON "false", .times = 1},
-        {.part = "PUT /v1/locks/job?acquire=" ID "&flags=3304740253564472344&queue=",
+        {.part = "PUT /v1/locks/job?acquire=" ID "&flags=3304740253564472344&queue=12000ms",
          .answer = GRANTED},
         {.part = "?index=",
          .answer = OK_JSON
