@@ -3,17 +3,21 @@
 An event does not block. It starts a fault, and schedules its end."""
 import contextlib
 import dataclasses
+import fcntl
+import json
 import os
 import signal
 import subprocess
 import time
 from pathlib import Path
 
+from front import Front
 from harness.cases import check
-from network import Machine, Members
+from network import Machine, Members, ip
 
 LIMITS = {"single": 1, "pair": 2}
-MACHINES = {"m1": True, "m2": True, "m3": False, "m4": False}  # whether it has a proxy
+MACHINES = {"m1": "proxy", "m2": "proxy", "m3": "plain", "m4": "plain"}
+BALANCED = "m4"  # reaches the members through a load balancer
 JOB = str(Path(__file__).with_name("job"))
 JOB_SECONDS = "0.05", "0.1", "0.1", "0.3", "0.6"
 JOB_STATUS = 124  # that of timeout(1)
@@ -48,17 +52,22 @@ class Contender:
 class Contenders:
     def __init__(self, cluster, raftkv, dice):
         self.cluster, self.raftkv, self.dice = cluster, raftkv, dice
-        self.machines = {label: Machine(label, label, raftkv, proxy) for label, proxy in MACHINES.items()}
+        self.machines = {label: Machine(label, label, raftkv, kind) for label, kind in MACHINES.items()}
         self.operator = Machine("operator", "operator")
         for machine in *self.machines.values(), self.operator:
             machine.boot()
         self.all, self.live, self.is_launching = [], [], True
         self.faults = {}  # for each thing that has a fault: when it ends, and the function that ends it
         self.blocked = 0  # when a fault last may have left a lock with a session that nobody uses
+        self.front = Front(cluster.nodes)
+        self.finished = set()  # sessions that have released their lock, or were told `false`
 
     def spawn(self, machine, *words):
+        environment = machine.environment()
+        if machine.label == BALANCED:
+            environment["RAFTKV_ADDR"] = self.front.address
         with machine.entered(), open(f"{machine.label}.log", "a") as log:
-            return subprocess.Popen([self.raftkv, *words], env=machine.environment(), stdout=log, stderr=log)
+            return subprocess.Popen([self.raftkv, *words], env=environment, stdout=log, stderr=log)
 
     def launch(self, machine, lock):
         number, limit = len(self.all), str(LIMITS[lock])
@@ -116,6 +125,29 @@ class Contenders:
         if victim := self.signal(lock, role, signal.SIGSTOP):
             self.lasts(victim, seconds, lambda: victim.process.send_signal(signal.SIGCONT))
 
+    # ---- Events of locks. They must not overlap with faults. ----
+
+    def hold(self, seconds):
+        """The jobs last that long, so the others wait."""
+        def end():
+            file.close()
+            check(self.front.timeouts_count == timeouts_count, "a waiter ran into the balancer's timeout")
+
+        file, timeouts_count = open("hold", "a"), self.front.timeouts_count
+        fcntl.flock(file, fcntl.LOCK_EX)
+        self.lasts("hold", seconds, end)
+
+    def delete(self, lock, how):
+        """Deletes the key of a running job. That must be refused, unless `how` is cas or recurse."""
+        node = self.cluster.wait_for_leader()
+        held = [key for key in node.json(f"/v1/locks?prefix={lock}") if not key["Key"].endswith("/next")]
+        for key in self.dice.sample(held, min(1, len(held))):
+            path = f"/v1/kv/{key['Key']}"
+            query = {"plain": "", "cas": f"?cas={node.json(path)[0]['ModifyIndex']}", "recurse": "?recurse"}
+            response = node.request("DELETE", path + query[how])
+            check((response.body == b"true") == (how != "plain"), f"a {how} delete got {response.body}")
+            self.disturb(each for each in self.live if each.lock == lock and each.fence and how != "plain")
+
     # ---- Events of machines. One that already has a fault is left alone. ----
 
     def fail(self, label, seconds, begin, end):
@@ -141,10 +173,39 @@ class Contenders:
         else:
             self.fail(label, seconds, lambda each: each.proxy.pause(), lambda each: each.proxy.resume())
 
+    def late(self, label, outcome):
+        """A program's acquire reaches a member only after the proxy has got the `outcome` from another."""
+        def put(server, path, body=None):
+            response = server.request("PUT", f"/v1/{path}", body, timeout=5)
+            return json.loads(response.body) if response.status == 200 else None
+
+        machine, key = self.machines[label], f"kv/late/{len(self.all)}-{len(self.finished)}"
+        if machine in self.faults or self.cluster in self.faults:
+            return
+        node = self.cluster.wait_for_leader()
+        sessions = [put(node, "session/create", {"TTL": "60s", "Checks": []}) for _ in range(2)]
+        if not all(sessions):
+            return
+        own, other = (session["ID"] for session in sessions)
+        with machine.entered():  # this also leaves the proxy an open connection
+            put(machine.proxy, f"{key}?acquire={other}" if outcome == "false" else key)
+        machine.drop_connections()
+        with machine.entered():
+            result = put(machine.proxy, f"{key}?acquire={own}&queue=2s")
+        is_released = put(node, f"{key}?release={own if result else other}")
+        ip("rule flush", "rule add priority 32766 table main")
+        if result is False or (result and is_released):
+            self.finished.add(own)
+        self.disturb(each for each in self.live if each.machine is machine)
+
     # ---- Events of the cluster. Each is omitted while another lasts. ----
 
     def member(self, how, role, seconds):
-        """Disturbs nobody, because places outlast elections and the loss of a member."""
+        """Places outlast elections and the loss of a member, unless a load balancer hides that."""
+        def finish():
+            end()
+            self.front.failed = None
+
         if self.cluster in self.faults:
             return
         node = self.cluster.wait_for_leader()
@@ -153,9 +214,10 @@ class Contenders:
         begin, end = {"kill": (node.kill, node.start), "stop": (node.stop, node.start),
                       "pause": (node.pause, node.resume),
                       "cut": (node.machine.disconnect, node.machine.connect)}[how]
-        self.disturb([])
+        self.disturb(each for each in self.live if each.machine.label == BALANCED)
+        self.front.failed = node
         begin()
-        self.lasts(self.cluster, seconds, end)
+        self.lasts(self.cluster, seconds, finish)
 
     def restore(self, age_s):
         """Takes a backup and restores it `age_s` later. That empties the queues, and removes new sessions."""

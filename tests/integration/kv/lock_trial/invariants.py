@@ -45,6 +45,10 @@ class Invariants:
         self.listings += 1
         if keys is None:
             return
+        for key in keys:
+            sessions = {key.get("Session"), *(waiter["Session"] for waiter in key.get("Waiters", []))}
+            check(not sessions & self.contenders.finished, f"a late copy has taken effect: {key}")
+        keys = [key for key in keys if not key["Key"].startswith("late/")]
         now = time.monotonic()
         if now - self.listed > 1:  # the cluster may have had no leader
             self.free_since = {}

@@ -13,12 +13,13 @@ import time
 from pathlib import Path
 
 from contenders import LIMITS, MACHINES, Contenders, QuickMembers
+from front import TIMEOUT_S
 from harness.cases import Failure
 from harness.waiting import pause
 from invariants import DEAD_SESSION_S, Invariants
 from network import router_start
 
-ROLES, PROXIED = ["holder", "waiter"], [label for label, has_proxy in MACHINES.items() if has_proxy]
+ROLES, PROXIED = ["holder", "waiter"], [label for label in MACHINES if MACHINES[label] == "proxy"]
 SECONDS = ["0.5", "2", "4", "13"]  # the last outlasts a session
 EVENTS = [  # the weight, the name, and the choices for each argument
     (3, "kill", list(LIMITS), ROLES),
@@ -27,6 +28,7 @@ EVENTS = [  # the weight, the name, and the choices for each argument
     (2, "cut", list(MACHINES), SECONDS),
     (1, "crash", list(MACHINES), SECONDS),
     (2, "proxy", ["kill", "pause"], PROXIED, SECONDS),
+    (3, "late", PROXIED, ["true", "false"]),
     (5, "member", ["kill", "stop", "pause", "cut"], ["leader", "leader", "follower"], SECONDS),
 ]
 # Nothing outlives a trial, because it has its own process namespace.
@@ -37,6 +39,10 @@ def random_events(seed, count):
     """Faults come in bursts. After each, the locks must be handed over without long gaps again."""
     dice = random.Random(seed)
     restore_at = dice.randrange(count)
+    yield ["0", "hold", str(TIMEOUT_S + 3)]
+    for lock in LIMITS:
+        yield from [["1", "delete", lock, "plain"], ["0", "delete", lock, dice.choice(["cas", "recurse"])]]
+    yield [str(TIMEOUT_S + 4), "late", dice.choice(PROXIED), "true"]
     for number in range(count):
         if number == restore_at:
             yield from [["0", "settle"], ["0", "restore", dice.choice(["0", "0.3", "2"])]]
