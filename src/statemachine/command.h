@@ -196,15 +196,17 @@ struct sm_kv_op {
 };
 
 /* QUEUE_JOIN takes a free lock for which nobody waits, or gives the session a place (queue.h). QUEUE_LEAVE ends the ticket's place. A
- * result with a fence means that the session holds the lock. Rejections of a join: SM_SESSION_UNKNOWN, SM_TOO_MANY_LOCKS, SM_QUEUE_FULL. */
+ * result with a fence means that the session holds the lock. Rejections of a join: SM_SESSION_UNKNOWN, SM_TOO_MANY_LOCKS, SM_QUEUE_FULL.
+ * Both are rejected with SM_STALE_INDEX if they may belong to a late copy of a request. */
 struct sm_command_queue {
     struct rk_bytes key;
     struct rk_uuid session;
     uint64_t ticket; /* identifies the request; not 0 */
     uint64_t owner;  /* join: see struct sm_waiter, as for `flags` */
     uint64_t flags;
-    bool is_repeat;  /* join: takes the place from another ticket only if it has lapsed */
-    bool gives_back; /* leave: releases a lock that was granted to the ticket */
+    raft_index after; /* 0, or an index that was committed before the request was sent */
+    bool is_repeat;   /* join: takes the place from another ticket only if it has lapsed */
+    bool gives_back;  /* leave: releases a lock that was granted to the ticket */
 };
 
 /* Transaction limits. The size leaves room for the command header and an SM_COMMAND_ONCE wrapper. */
