@@ -245,6 +245,9 @@ static enum api_action put_begin(struct api_call *call, const struct node_view *
     if (!lock_take(call, &command, response)) {
         return API_RESPOND;
     }
+    if (given->release != NULL && call->request->body.size == 0) {
+        call->written_hash = 0; /* the key may keep its value */
+    }
     return is_queued(given) ? kv_queue_begin(call, &command, response)
                             : validator_propose(call, &command, bytes_size, response);
 }
