@@ -42,6 +42,7 @@ static struct supervisor_order order_make(const struct holding *holding, int sig
 
     return (struct supervisor_order){.signal = signal,
                                      .is_typed = is_typed,
+                                     .is_forwarded = true,
                                      .is_for_command = is_user_signal(signal),
                                      .term_ms = term_ms,
                                      .kill_ms = rk_min_u64(kill_ms, holding->stop_until_ms)};
@@ -107,7 +108,7 @@ static void keep(struct holding *holding)
 
 /* The processes of a killed supervisor have become this one's. That includes daemons, which now look like any other orphan.
  * The session is kept for as long as one of them cannot be killed. */
-static void orphans_kill(struct lock *lock, const struct descendants *orphans)
+static void orphans_kill(struct lock *lock, struct descendants *orphans)
 {
     while (descendants_signal(orphans, SIGKILL) > 0 && lock_rest(lock, TURN_MS)) {
         while (waitpid(-1, NULL, WNOHANG) > 0) {
@@ -160,10 +161,11 @@ enum rk_status lock_hold(struct lock *lock, const struct signals *signals, char 
     const struct supervisor_command command = {.what = "lock",
                                                .argv = argv,
                                                .leftovers = SUPERVISOR_AWAIT,
+                                               .forwards_signals = true,
                                                .on_orphaned = orphan_give_back,
                                                .context = &holding};
     const int interrupt = lock->interrupts[0];
-    struct descendants orphans = {.first = 0};
+    struct descendants orphans = {.what = "lock"};
 
     descendants_exclude_present(&orphans); /* those of a shell that ran raftkv with exec */
     (void)prctl(PR_SET_CHILD_SUBREAPER, 1);

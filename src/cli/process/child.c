@@ -17,6 +17,7 @@ bool child_open(struct child *child, struct cli *cli, const struct args *args,
 {
     *child = (struct child){.cli = cli, .command = command};
     child->command.stop_signal = args->stop_signal;
+    child->command.forwards_signals = true;
     child->kill_timeout_ms = args->kill_timeout_ms;
     if (signals_take_with_user(&child->signals) != RK_OK) {
         failure_print(child, strerror(errno));
@@ -93,14 +94,15 @@ static bool is_stop(int signal)
 }
 
 /* Only stop signals go to descendants: a server's reload signal would kill its worker processes. */
-static void tell(struct child *child, int signal, bool is_typed)
+static void tell(struct child *child, int signal, bool is_forwarded)
 {
     if (signal == SIGTERM && child->kill_ms == UINT64_MAX) {
         child->kill_ms = rk_boottime_ms() + child->kill_timeout_ms;
     }
     supervisor_send(&child->supervisor,
                     &(struct supervisor_order){.signal = signal,
-                                               .is_typed = is_typed,
+                                               .is_typed = is_forwarded && child->is_typed,
+                                               .is_forwarded = is_forwarded,
                                                .is_for_command = !is_stop(signal),
                                                .term_ms = UINT64_MAX,
                                                .kill_ms = child->kill_ms});
@@ -120,7 +122,7 @@ void child_signal_pass(struct child *child)
     const bool uses_stop_signal =
         child->command.stop_signal != 0 && is_stop(child->signal) && !child->is_typed;
 
-    tell(child, uses_stop_signal ? SIGTERM : child->signal, child->is_typed);
+    tell(child, uses_stop_signal ? SIGTERM : child->signal, true);
 }
 
 void child_signals_pass(struct child *child)

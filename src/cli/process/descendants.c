@@ -80,7 +80,7 @@ static bool is_daemon(const struct descendants *descendants, pid_t branch)
 static bool counts(const struct descendants *descendants, pid_t pid)
 {
     const pid_t branch = branch_of(pid);
-    return branch != 0 && !is_daemon(descendants, branch);
+    return branch != 0 && branch != descendants->helper && !is_daemon(descendants, branch);
 }
 
 /* Saves a scan of /proc, which takes long on a busy machine. */
@@ -118,7 +118,23 @@ void descendants_exclude_present(struct descendants *descendants)
     children_exclude(descendants, false);
 }
 
-uint32_t descendants_signal(const struct descendants *descendants, int signal)
+void descendants_signal_one(struct descendants *descendants, pid_t pid, int signal)
+{
+    if (signal == 0 ||
+        (descendants->spared_group != 0 && getpgid(pid) == descendants->spared_group)) {
+        return;
+    }
+    if (kill(pid, signal) != 0 && errno == EPERM && !descendants->was_refused) {
+        descendants->was_refused = true;
+        (void)fprintf(
+            stderr,
+            "raftkv: %s: not permitted to signal process %d, which may keep running; stop it "
+            "yourself, and next time run raftkv as the same user\n",
+            descendants->what, (int)pid);
+    }
+}
+
+uint32_t descendants_signal(struct descendants *descendants, int signal)
 {
     if (!has_children()) {
         return 0;
@@ -127,11 +143,15 @@ uint32_t descendants_signal(const struct descendants *descendants, int signal)
     uint32_t count = 0;
 
     if (processes == NULL) { /* without /proc, only the original child is known */
-        return descendants->first > 0 && kill(descendants->first, signal) == 0;
+        const bool exists = descendants->first > 0 && getpgid(descendants->first) >= 0;
+        if (exists) {
+            descendants_signal_one(descendants, descendants->first, signal);
+        }
+        return exists;
     }
     for (pid_t pid = pid_next(processes); pid != 0; pid = pid_next(processes)) {
         if (counts(descendants, pid)) {
-            (void)kill(pid, signal);
+            descendants_signal_one(descendants, pid, signal);
             count++;
         }
     }

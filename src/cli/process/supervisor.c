@@ -16,6 +16,7 @@
 #include "base/clock.h"
 #include "base/min.h"
 #include "cli/process/descendants.h"
+#include "cli/process/witness.h"
 
 enum {
     WAIT_MS = 1000,     /* longest sleep, because timers stop during system suspend */
@@ -42,6 +43,7 @@ struct watch {
     struct supervisor_order order;
     struct supervisor_report report;
     struct descendants descendants;
+    struct witness witness; /* while the command runs */
     uint64_t scan_ms;
     bool has_ended;   /* the command has exited; descendants may remain */
     bool is_stopping; /* the command has been sent its stop_signal */
@@ -93,6 +95,8 @@ static void ended_take(struct watch *watch)
         if (pid == watch->descendants.first) {
             watch->has_ended = true;
             watch->report.status = status_of(status);
+            witness_stop(&watch->witness);
+            watch->descendants.helper = 0;
         }
     }
 }
@@ -103,6 +107,7 @@ static void signal_all(struct watch *watch, int signal)
         descendants_close(&watch->descendants);
     }
     (void)descendants_signal(&watch->descendants, signal);
+    watch->descendants.spared_group = 0;
     if (signal == SIGTERM) { /* a stopped process must be resumed to handle it */
         (void)descendants_signal(&watch->descendants, SIGCONT);
     }
@@ -114,8 +119,25 @@ static void command_stop(struct watch *watch)
         descendants_close(&watch->descendants);
     }
     watch->is_stopping = true;
-    (void)kill(watch->descendants.first, watch->command->stop_signal);
+    descendants_signal_one(&watch->descendants, watch->descendants.first,
+                           watch->command->stop_signal);
     (void)kill(watch->descendants.first, SIGCONT);
+}
+
+/* Many programs take a second signal as the order to quit without cleaning up. */
+static void signal_pass(struct watch *watch, const struct supervisor_order *order)
+{
+    struct descendants *descendants = &watch->descendants;
+    const bool is_witnessed = order->is_forwarded && witness_take(&watch->witness, order->signal);
+
+    descendants->helper = watch->witness.pid;
+    descendants->spared_group = is_witnessed || order->is_typed ? getpgrp() : 0;
+    if (order->is_for_command) {
+        descendants_signal_one(descendants, descendants->first, order->signal);
+    } else {
+        signal_all(watch, order->signal);
+    }
+    descendants->spared_group = 0;
 }
 
 static void order_take(struct watch *watch, const struct supervisor_order *order)
@@ -126,10 +148,8 @@ static void order_take(struct watch *watch, const struct supervisor_order *order
         }
     } else if (order->signal == SIGTERM && watch->command->stop_signal != 0) {
         command_stop(watch);
-    } else if (order->signal != 0 && !order->is_typed && order->is_for_command) {
-        (void)kill(watch->descendants.first, order->signal);
-    } else if (order->signal != 0 && !order->is_typed) {
-        signal_all(watch, order->signal);
+    } else if (order->signal != 0) {
+        signal_pass(watch, order);
     }
     if (!watch->report.was_cut) {
         watch->order = *order;
@@ -235,7 +255,7 @@ static void leftovers_limit(struct watch *watch)
     }
 }
 
-static bool awaits_leftovers(const struct watch *watch)
+static bool awaits_leftovers(struct watch *watch)
 {
     const bool may_stay =
         watch->command->leftovers == SUPERVISOR_LEAVE && watch->order.kill_ms == UINT64_MAX;
@@ -264,6 +284,7 @@ static _Noreturn void supervisor_run(struct watch *watch)
         events_await(watch);
         wait_notice_print(watch);
     }
+    watch->report.was_refused = watch->descendants.was_refused;
     if (send(watch->line, &watch->report, sizeof(watch->report), MSG_NOSIGNAL) < 0 &&
         watch->command->on_orphaned != NULL) {
         descriptors_drop();
@@ -311,6 +332,10 @@ static _Noreturn void supervisor_begin(struct watch *watch, const sigset_t *mask
         watch->report.status = NOT_EXECUTABLE;
     }
     inherited_sockets_close(watch);
+    if (watch->command->forwards_signals && !watch->has_ended) {
+        witness_start(&watch->witness);
+        watch->descendants.helper = watch->witness.pid;
+    }
     supervisor_run(watch);
 }
 
@@ -334,7 +359,10 @@ enum rk_status supervisor_start(struct supervisor *supervisor,
     }
     *supervisor = (struct supervisor){.pid = fork(), .line = line[0]};
     if (supervisor->pid == 0) {
-        struct watch watch = {.line = line[1], .order = *order, .command = command};
+        struct watch watch = {.line = line[1],
+                              .order = *order,
+                              .descendants.what = command->what,
+                              .command = command};
         (void)close(line[0]);
         supervisor_begin(&watch, mask);
     }

@@ -34,6 +34,7 @@ struct supervisor_command {
     int input;          /* the descriptor that becomes its standard input */
     int output;         /* the same for its standard output; 0: inherit */
     enum supervisor_leftovers leftovers;
+    bool forwards_signals; /* orders may have is_forwarded */
     /* If set, an order for SIGTERM sends this signal instead, and only to the command. Requires SUPERVISOR_END. */
     int stop_signal;
     /* If set, runs in the supervisor once all processes have exited, provided that raftkv has died. The supervisor has a copy
@@ -44,16 +45,18 @@ struct supervisor_command {
 
 /* An instruction to the supervisor. Its deadlines replace the previous ones. */
 struct supervisor_order {
-    int signal;          /* to send immediately, or 0 */
-    bool is_typed;       /* the terminal has already delivered the signal */
+    int signal;        /* to send immediately, or 0 */
+    bool is_forwarded; /* raftkv has received the signal, perhaps together with its process group */
+    bool is_typed;     /* the terminal has already delivered it to that group */
     bool is_for_command; /* signal only the command, not its descendants */
     uint64_t term_ms;    /* when to send SIGTERM; cannot be revoked once it has passed */
     uint64_t kill_ms;    /* when to send SIGKILL */
 };
 
 struct supervisor_report {
-    int status;   /* shell-style exit status; 126 or 127 if exec failed */
-    bool was_cut; /* term_ms passed while processes were still running */
+    int status;       /* shell-style exit status; 126 or 127 if exec failed */
+    bool was_cut;     /* term_ms passed while processes were still running */
+    bool was_refused; /* a process could not be signaled, which has been printed */
 };
 
 /* Keeps the sockets that are opened from now on out of all commands. libcurl opens some without close-on-exec, also on
