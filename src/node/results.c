@@ -49,6 +49,7 @@ static void apply_entries(struct node *node, struct apply_run run)
                                                            : (struct rk_bytes){.size = 0});
         snapshots_applied(&node->snaps, &frame);
         if (is_command) {
+            expiry_applied(&node->expiry, id.term, frame.body);
             outages_applied(&node->outages, context->sm, id.index, node->status.log_end_at_start);
         }
         digests_applied(&node->check.digests, context->sm, id.index);

@@ -33,6 +33,7 @@
     X(SM_COMMAND_SESSION_CREATE, 5, sm_kind_session_create)                  \
     X(SM_COMMAND_SESSION_DESTROY, 6, sm_kind_session_destroy)                \
     X(SM_COMMAND_SESSION_RENEW, 7, sm_kind_session_renew)                    \
+    X(SM_COMMAND_SESSION_PAUSE, 140, sm_kind_session_pause)                  \
     X(SM_COMMAND_EXPIRE, 8, sm_kind_expire)                                  \
     X(SM_COMMAND_TXN, 9, sm_kind_txn)                                        \
     X(SM_COMMAND_ONCE, 10, sm_kind_once)                                     \
@@ -678,6 +679,7 @@ struct sm_command {
         struct sm_command_deregister deregister;
         struct sm_command_check check;
         uint64_t ttl_clock_ms;
+        struct session_pause pause;
         struct sm_command_removal_clock removal_clock;
         /* Rejections: SM_SERVICE_UNKNOWN, SM_TOO_MANY_SERVICES. */
         struct registry_maintenance maintenance;

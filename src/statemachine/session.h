@@ -49,6 +49,12 @@ struct session_record {
 #define SESSION_LOCK_DELAY_NS_MAX UINT64_C(60000000000)
 #define SESSION_TTL_MS_MAX        UINT64_C(86400000)
 
+/* Postpones the expiry of the sessions from `first` to `last`, but not beyond that of a renewal. */
+struct session_pause {
+    uint64_t duration_ms;
+    struct rk_uuid first, last;
+};
+
 static inline bool session_set_has(uint16_t set, uint32_t check)
 {
     return (set >> check & 1) != 0;

@@ -1,6 +1,98 @@
 #include "node/leader/expire.h"
 
+#include <string.h>
+
+#include "base/feature_levels.h"
+#include "base/min.h"
 #include "statemachine/sm.h"
+
+static struct rk_uuid highest_id(void)
+{
+    struct rk_uuid id;
+
+    memset(id.bytes, UINT8_MAX, sizeof(id.bytes));
+    return id;
+}
+
+void expiry_applied(struct node_expiry *expiry, raft_term term, struct rk_bytes command)
+{
+    const struct rk_uuid highest = highest_id();
+    struct sm_command decoded;
+
+    if (command.size > 0 && *command.data == SM_COMMAND_SESSION_PAUSE &&
+        sm_command_decode(command, &decoded) == RK_OK &&
+        rk_uuid_equal(&decoded.pause.last, &highest)) {
+        expiry->paused_term = term;
+    }
+}
+
+/* A follower's snapshot may contain the pause. */
+static bool is_term_settled(const struct node_expiry *expiry, const struct node_context *context)
+{
+    const raft_term term = context->view.hard_state.term;
+
+    return expiry->settled_term == term || expiry->paused_term == term ||
+           (!context_is_leader(context) && context->view.snapshot.term == term) ||
+           sm_feature_level(context->sm) < RK_FEATURE_LEVEL_MAX ||
+           sm_view(context->sm).sessions == NULL;
+}
+
+/* A node that was frozen first receives old messages, so a contact after a gap counts only once it has lasted. */
+static void leader_observe(struct node_expiry *expiry, const struct node_context *context,
+                           uint64_t time_ms)
+{
+    const uint64_t timeout_ms = context->options->election_timeout_ms;
+    const uint64_t contact_ms = rk_min_u64(context->view.leader_contact_ms, context->now_ms);
+
+    if (expiry->led_ms == 0) {
+        expiry->led_ms = time_ms; /* cluster time has not counted the time before the start */
+    }
+    if (context->view.leader == 0 || !is_term_settled(expiry, context)) {
+        return;
+    }
+    if (expiry->settled_term != context->view.hard_state.term) {
+        expiry->settled_term = context->view.hard_state.term;
+        expiry->contact_ms = context->now_ms;
+        expiry->doubt_end_ms = 0;
+        expiry->led_ms = time_ms;
+    } else if (contact_ms > expiry->contact_ms) {
+        if (contact_ms > expiry->contact_ms + timeout_ms) {
+            expiry->doubt_end_ms = contact_ms + 2 * timeout_ms;
+        }
+        expiry->contact_ms = contact_ms;
+        expiry->led_ms = contact_ms < expiry->doubt_end_ms
+                             ? expiry->led_ms
+                             : time_ms - rk_min_u64(time_ms, context->now_ms - contact_ms);
+    }
+}
+
+/* Until its term is settled, a leader proposes nothing else here. So `proposed` shows whether this is the first slice. */
+static void pause_propose(struct node_expiry *expiry, const struct sm_place *now)
+{
+    const struct node_context *context = expiry->proposals->context;
+    const struct sm_root root = sm_view(context->sm);
+    struct sm_command command = {.type = SM_COMMAND_SESSION_PAUSE, .pause = expiry->pause};
+    struct session_pause *pause = &command.pause;
+    struct sm_session session;
+
+    if (expiry->proposed.term != now->term) {
+        *pause = (struct session_pause){.duration_ms = now->time_ms -
+                                                       rk_min_u64(now->time_ms, expiry->led_ms)};
+    } else {
+        pause->first = sm_session_next(&root, &pause->last, &session) ? session.id : highest_id();
+    }
+    pause->last = pause->first;
+    for (uint32_t i = 0; i < EXPIRY_PAUSE_MAX; i++) {
+        pause->last = sm_session_next(&root, &pause->last, &session) ? session.id : highest_id();
+    }
+    const struct raft_entry_id proposed = proposals_add_own(expiry->proposals, &command);
+    if (proposed.index == 0) {
+        expiry->retry_ms = context->now_ms + EXPIRY_RETRY_MS;
+        return;
+    }
+    expiry->proposed = proposed;
+    expiry->pause = *pause;
+}
 
 void expiry_turn(struct node_expiry *expiry)
 {
@@ -12,7 +104,12 @@ void expiry_turn(struct node_expiry *expiry)
         .time_ms = cluster_time_ms(expiry->time, context->now_ms),
     };
 
+    leader_observe(expiry, context, now.time_ms);
     if (!context_may_propose(context, expiry->proposed) || context->now_ms < expiry->retry_ms) {
+        return;
+    }
+    if (!is_term_settled(expiry, context)) {
+        pause_propose(expiry, &now);
         return;
     }
     rk_buf_init(&items, RK_COMMAND_SIZE_MAX / 2);
@@ -29,7 +126,8 @@ void expiry_turn(struct node_expiry *expiry)
 uint64_t expiry_deadline_ms(const struct node_expiry *expiry)
 {
     const struct node_context *context = expiry->proposals->context;
-    const uint64_t next_ms = sm_next_deadline_ms(context->sm);
+    const uint64_t next_ms =
+        is_term_settled(expiry, context) ? sm_next_deadline_ms(context->sm) : 0;
     const uint64_t time_ms = cluster_time_ms(expiry->time, context->now_ms);
 
     if (next_ms == UINT64_MAX || !context_may_propose(context, expiry->proposed)) {

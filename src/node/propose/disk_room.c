@@ -98,6 +98,7 @@ enum disk_room disk_room_needed(const struct sm *sm, struct rk_bytes command)
     case SM_COMMAND_SESSION_CREATE_TIED:
     case SM_COMMAND_SESSION_CREATE_REMOTE:
     case SM_COMMAND_SESSION_RENEW:
+    case SM_COMMAND_SESSION_PAUSE:
     case SM_COMMAND_SESSION_DESTROY:
     case SM_COMMAND_QUEUE_JOIN:
     case SM_COMMAND_QUEUE_LEAVE:

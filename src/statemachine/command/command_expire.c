@@ -2,13 +2,16 @@
  *
  *     4 u32 count
  *     8 u64 term
- *    16 `count` items. Session: id, u64 renew_index. Key: u32 key_size, u64 ttl_index, key */
+ *    16 `count` items. Session: id, u64 renew_index. Key: u32 key_size, u64 ttl_index, key
+ *
+ * A pause postpones the expiry of sessions: 4 u64 duration_ms, 12 the first ID, 28 the last ID. */
 #include <string.h>
 
+#include "base/min.h"
 #include "statemachine/command_kind.h"
 #include "statemachine/sm_internal.h"
 
-enum { FIXED_SIZE = 16, ITEM_SIZE = RK_UUID_SIZE + 8, KEY_FIXED_SIZE = 12 };
+enum { FIXED_SIZE = 16, ITEM_SIZE = RK_UUID_SIZE + 8, KEY_FIXED_SIZE = 12, PAUSE_FIXED_SIZE = 12 };
 
 static void encode(const struct sm_command *command, struct rk_buf *buf)
 {
@@ -98,6 +101,69 @@ const struct sm_command_kind sm_kind_expire = {
     .decode = sessions_decode,
     .apply = sessions_apply,
     .show = show,
+    .is_internal = true,
+};
+
+/* --- time without a leader --- */
+
+static void pause_encode(const struct sm_command *command, struct rk_buf *buf)
+{
+    uint8_t fixed[PAUSE_FIXED_SIZE];
+
+    sm_command_head(fixed, command->type, 0);
+    rk_le_put_u64(&fixed[4], command->pause.duration_ms);
+    rk_buf_append(buf, fixed, sizeof(fixed));
+    rk_buf_append(buf, command->pause.first.bytes, RK_UUID_SIZE);
+    rk_buf_append(buf, command->pause.last.bytes, RK_UUID_SIZE);
+}
+
+static enum rk_status pause_decode(struct rk_bytes bytes, struct sm_command *ret)
+{
+    if (bytes.size != PAUSE_FIXED_SIZE + 2 * RK_UUID_SIZE) {
+        return RK_CORRUPT;
+    }
+    *ret = (struct sm_command){.type = SM_COMMAND_SESSION_PAUSE,
+                               .pause.duration_ms = rk_le_u64(&bytes.data[4])};
+    memcpy(ret->pause.first.bytes, &bytes.data[PAUSE_FIXED_SIZE], RK_UUID_SIZE);
+    memcpy(ret->pause.last.bytes, &bytes.data[PAUSE_FIXED_SIZE + RK_UUID_SIZE], RK_UUID_SIZE);
+    return RK_OK;
+}
+
+/* The limit is for the sessions that the new leader has already created or renewed. */
+static void pause_apply(struct sm *sm, const struct sm_place *place,
+                        const struct sm_command *command, struct sm_result *ret)
+{
+    const struct session_pause *pause = &command->pause;
+    struct omap_cut cut = {.key = {pause->first.bytes, RK_UUID_SIZE}, .side = OMAP_BEFORE};
+    struct omap_entry entry;
+
+    (void)ret;
+    for (const struct omap_item *item = omap_first_after(sm->sessions.root, cut).item;
+         item != NULL && memcmp(omap_item_key(item).data, pause->last.bytes, RK_UUID_SIZE) <= 0;
+         item = omap_first_after(sm->sessions.root, cut).item) {
+        omap_item_read(item, &entry);
+        const uint64_t before_ms = entry.flags;
+        entry.flags = rk_min_u64(sm_time_add(before_ms, pause->duration_ms),
+                                 sm_session_ends_ms(&entry, place->time_ms));
+        if (entry.flags > before_ms) {
+            sm_session_put(sm, &entry, before_ms);
+        }
+        cut = (struct omap_cut){.key = entry.key, .side = OMAP_AFTER};
+    }
+}
+
+static void pause_show(const struct sm_command *command, struct rk_json *json)
+{
+    rk_json_member_u64(json, "duration_ms", command->pause.duration_ms);
+}
+
+const struct sm_command_kind sm_kind_session_pause = {
+    .name = "session-pause",
+    .cause = SM_CAUSE_EXPIRE,
+    .encode = pause_encode,
+    .decode = pause_decode,
+    .apply = pause_apply,
+    .show = pause_show,
     .is_internal = true,
 };
 

@@ -36,15 +36,22 @@ static void apply(const struct sm_command *command)
 }
 
 /* A session that lives for TTL_MS. */
-static void make_session(void)
+static void make_session_with(uint32_t id)
 {
     apply(&(struct sm_command){
         .type = SM_COMMAND_SESSION_CREATE,
-        .session = {.id = {.bytes = {7}},
+        .session = {.id = {.bytes = {(uint8_t)id, (uint8_t)(id >> 8)}},
                     .record = {.is_exact = true,
                                .ttl_ms = TTL_MS,
                                .node = {.data = (const uint8_t *)"n1", .size = 2}}},
     });
+}
+
+/* The turn settles the term, which needs no entry while there is no session. */
+static void make_session(void)
+{
+    turn();
+    make_session_with(7);
 }
 
 /* So many keys that live for TTL_MS. */
@@ -71,7 +78,8 @@ static uint32_t expiries(struct sm_command *ret)
         if (job->type == DISK_WRITE && job->write.entries_count == 1 &&
             rk_frame_read(job->entries[0].frame, &frame, &size) == RK_OK &&
             frame.type == RAFT_ENTRY_COMMAND && sm_command_decode(frame.body, ret) == RK_OK &&
-            (ret->type == SM_COMMAND_EXPIRE || ret->type == SM_COMMAND_EXPIRE_KEYS)) {
+            (ret->type == SM_COMMAND_EXPIRE || ret->type == SM_COMMAND_EXPIRE_KEYS ||
+             ret->type == SM_COMMAND_SESSION_PAUSE)) {
             count++;
         }
     }
@@ -166,6 +174,35 @@ START_TEST(next_slice_waits_only_while_nothing_is_late)
 }
 END_TEST
 
+START_TEST(new_leader_postpones_all_sessions_in_slices_before_it_ends_one)
+{
+    struct node_context *context = &fixture.node->context;
+    struct sm_command command;
+    struct rk_buf bytes;
+
+    fixture_lead();
+    for (uint32_t id = 0; id < 2 * EXPIRY_PAUSE_MAX + 1; id++) {
+        make_session_with(id);
+    }
+    fixture.node->expiry.led_ms = cluster_time_ms(&fixture.node->log.time, ++context->now_ms);
+    context->now_ms += 50 * TTL_MS;
+    rk_buf_init(&bytes, RK_COMMAND_SIZE_MAX);
+    for (uint32_t slice = 1; slice <= 3; slice++) {
+        ck_assert_uint_eq(deadline_ms(), context->now_ms);
+        turn();
+        ck_assert_uint_eq(expiries(&command), slice);
+        ck_assert_int_eq(command.type, SM_COMMAND_SESSION_PAUSE);
+        apply(&command);
+        rk_buf_reset(&bytes);
+        sm_command_encode(&command, &bytes);
+        expiry_applied(&fixture.node->expiry, 1, rk_buf_bytes(&bytes));
+        fixture.node->expiry.proposed.index = 0; /* as if it were applied */
+    }
+    rk_buf_done(&bytes);
+    ck_assert_uint_eq(deadline_ms(), context->now_ms + TTL_MS - 1);
+}
+END_TEST
+
 /* Host "h" with a TTL check, which this leader has not seen expire. */
 static void make_host(void)
 {
@@ -247,6 +284,7 @@ TEST_SUITE(node_expire)
     tcase_add_test(tcase, pitfall_131_one_expiry_is_under_way_at_a_time);
     tcase_add_test(tcase, pitfall_123_who_does_not_lead_ends_nothing);
     tcase_add_test(tcase, leader_ends_keys_when_their_time_has_come_and_not_before);
+    tcase_add_test(tcase, new_leader_postpones_all_sessions_in_slices_before_it_ends_one);
     tcase_add_test(tcase, next_slice_waits_only_while_nothing_is_late);
     tcase_add_loop_test(tcase, report_against_a_host_with_a_running_ttl_is_not_proposed, 0, 2);
 }

@@ -46,6 +46,7 @@ static const struct {
     {SM_COMMAND_EXPIRE_KEYS, BYTES("\2\0\0\0" U64("\7") "\1\0\0\0" U64("\5") "a" "\2\0\0\0" U64("\6") "bc"),
      "\"count\":2"},
     {SM_COMMAND_KV_PUT_TTL, BYTES(PUT("\1") U64("\1") "kv"), "\"ttl_ms\":1}"},
+    {SM_COMMAND_SESSION_PAUSE, BYTES(U64("\11") "0123456789abcdef" "fedcba9876543210"), "\"duration_ms\":9"},
     {SM_COMMAND_TTL_CLOCK, BYTES(U64("\11")), "\"elapsed_ms\":9"},
     {SM_COMMAND_REMOVAL_CLOCK, BYTES(U64("\4") U64("\3") U64("\2") U64("\1")),
      "\"elapsed_ms\":4,\"instances_ms\":3,\"hosts_ms\":2,\"outage_ms\":1"},
