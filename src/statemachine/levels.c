@@ -19,5 +19,6 @@ struct sm_rules sm_rules_at(uint32_t feature_level)
         .has_lasting_freezes = feature_level >= 12,
         .spares_other_roles = feature_level >= 13,
         .measures_recorded_keys = feature_level >= 15,
+        .protects_queued_locks = feature_level >= 15,
     };
 }

@@ -43,6 +43,7 @@ struct sm_rules {
     bool spares_other_roles;   /* a standby is not displaced by another role of its server */
     bool
         measures_recorded_keys; /* unrecorded keys do not make a recursive delete too large for the history */
+    bool protects_queued_locks; /* see sm_lock_protect() */
 };
 
 struct sm_rules sm_rules_at(uint32_t feature_level);
