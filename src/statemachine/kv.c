@@ -16,6 +16,7 @@ static void lock_read(const struct sm_root *root, struct sm_kv_entry *entry)
     if (item != NULL) {
         omap_item_read(item, &lock);
         entry->is_locked = true;
+        entry->is_protected = lock.flags != 0;
         memcpy(entry->session.bytes, lock.value.data, RK_UUID_SIZE);
     }
 }

@@ -99,6 +99,7 @@ struct sm_kv_entry {
     raft_index modify_index;
     uint64_t lock_index;
     bool is_locked;
+    bool is_protected; /* the lock was acquired with a queue, so a delete must be conditional */
     struct rk_uuid session; /* the lock holder */
     uint64_t ttl_ms;        /* set by the last write; 0 if the key does not expire */
 };
@@ -190,6 +191,7 @@ struct sm_held_lock {
     struct rk_bytes key; /* borrowed */
     struct rk_uuid session;
     raft_index acquire_index;
+    bool is_protected;
     /* Unix time, or 0 if the key history was disabled or this node has the lock from a snapshot. It is not replicated. */
     uint64_t acquired_wall_ms;
 };

@@ -14,7 +14,7 @@
 enum sm_reason {
     SM_DONE = 0,
     SM_STALE_INDEX = 1,       /* a check-and-set failed */
-    SM_LOCK_HELD = 2,         /* by another session */
+    SM_LOCK_HELD = 2,         /* by another session; for a delete, by the one in the body */
     SM_LOCK_DELAYED = 3,      /* the last holder's lock-delay is not over */
     SM_SESSION_UNKNOWN = 4,   /* no such session */
     SM_SESSION_MISSING = 5,   /* the request named no session */

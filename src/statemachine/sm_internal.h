@@ -16,7 +16,7 @@
 
 /* The maps use the fields of struct omap_entry as follows. `flags` is the expiry in cluster time (0:
  * never).
- *    locks     key -> session ID; create_index: the acquisition; no expiry
+ *    locks     key -> session ID; create_index: the acquisition; no expiry; flags: 1 if protected
  *    delays    key -> nothing; the lock cannot be acquired until the expiry
  *    sessions  ID -> record; create_index, modify_index: the creation; lock_index: the last renewal
  *    tokens    idempotency key -> fingerprint, result and client; lock_index: the size of the client
@@ -139,8 +139,13 @@ void sm_lock_give_back(struct sm *sm, const struct sm_place *place, const struct
 bool sm_lock_holder(const struct sm *sm, struct rk_bytes key, struct rk_uuid *ret,
                     raft_index *ret_index);
 bool sm_lock_is_of(const struct sm *sm, struct rk_bytes key, const struct rk_uuid *id);
-/* Removes the key's lock, if any. With `is_forced`, its queue waits for the holder's lock delay. */
+/* Protects a held lock until it is free: an unconditional delete of the key is rejected, and any other starts the lock delay. */
+void sm_lock_protect(struct sm *sm, struct rk_bytes key);
+/* Removes the key's lock, if any. With `is_forced`, its queue waits for the holder's lock delay, and so does
+ * every acquire if the lock was protected. */
 void sm_lock_drop(struct sm *sm, struct rk_bytes key, bool is_forced);
+/* The same, with `is_forced`, for the locks of a deleted prefix. */
+void sm_lock_drop_prefix(struct sm *sm, struct rk_bytes prefix);
 /* Releases the key's lock, if any, and keeps the key's value and flags. */
 void sm_lock_let_go(struct sm *sm, raft_index index, struct rk_bytes key);
 /* Returns the end of the key's lock delay, or 0. */

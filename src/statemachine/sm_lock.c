@@ -1,6 +1,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "statemachine/levels.h"
 #include "statemachine/sm_internal.h"
 
 enum { SWEEP_MAX = 256 };
@@ -98,7 +99,9 @@ bool sm_lock_next(const struct sm_root *root, struct rk_bytes after, struct sm_h
 
     if (item != NULL) {
         omap_item_read(item, &entry);
-        *ret = (struct sm_held_lock){.key = entry.key, .acquire_index = entry.create_index};
+        *ret = (struct sm_held_lock){.key = entry.key,
+                                     .acquire_index = entry.create_index,
+                                     .is_protected = entry.flags != 0};
         memcpy(ret->session.bytes, entry.value.data, RK_UUID_SIZE);
         omap_item_read(omap_find(root->held, held_make(&name, &ret->session, ret->key)), &entry);
         ret->acquired_wall_ms = entry.flags;
@@ -156,16 +159,14 @@ static void lock_take(struct sm *sm, raft_index index, const struct sm_kv_op *op
     sm_queue_acquired(sm, op->key, &op->session);
 }
 
-void sm_lock_drop(struct sm *sm, struct rk_bytes key, bool is_forced)
+void sm_lock_protect(struct sm *sm, struct rk_bytes key)
 {
-    struct rk_uuid holder;
-    struct held_key held;
-    raft_index index = 0;
+    struct omap_entry lock;
 
-    if (sm_lock_holder(sm, key, &holder, &index)) {
-        (void)omap_delete(&sm->locks, key);
-        (void)omap_delete(&sm->held, held_make(&held, &holder, key));
-        sm_queue_freed(sm, key, is_forced ? &holder : NULL);
+    omap_item_read(omap_find(sm->locks.root, key), &lock);
+    if (lock.flags == 0 && sm_rules_at(sm->feature_level).protects_queued_locks) {
+        lock.flags = 1;
+        omap_put(&sm->locks, &lock);
     }
 }
 
@@ -238,6 +239,51 @@ void sm_lock_sweep_delays(struct sm *sm, uint64_t time_ms)
         }
         delay_forget(sm, due.name);
     }
+}
+
+/* --- the end of a lock --- */
+
+static void delay_if_protected(struct sm *sm, const struct omap_item *item)
+{
+    const struct sm_place *place = &sm->versions.entry.place;
+    struct omap_entry lock;
+    struct rk_uuid holder;
+
+    omap_item_read(item, &lock);
+    memcpy(holder.bytes, lock.value.data, RK_UUID_SIZE);
+    const uint64_t delay_ms = lock.flags != 0 ? sm_session_delay_ms(sm, &holder) : 0;
+    if (delay_ms > 0) {
+        delay_set(sm, place->index, lock.key, sm_time_add(place->time_ms, delay_ms));
+    }
+}
+
+void sm_lock_drop(struct sm *sm, struct rk_bytes key, bool is_forced)
+{
+    struct rk_uuid holder;
+    struct held_key held;
+    raft_index index = 0;
+
+    if (sm_lock_holder(sm, key, &holder, &index)) {
+        if (is_forced) {
+            delay_if_protected(sm, omap_find(sm->locks.root, key));
+        }
+        (void)omap_delete(&sm->locks, key);
+        (void)omap_delete(&sm->held, held_make(&held, &holder, key));
+        sm_queue_freed(sm, key, is_forced ? &holder : NULL);
+    }
+}
+
+void sm_lock_drop_prefix(struct sm *sm, struct rk_bytes prefix)
+{
+    const struct omap_cut start = {.key = prefix, .side = OMAP_BEFORE};
+
+    sm_queue_deleting_prefix(sm, prefix);
+    for (struct omap_place at = omap_first_after(sm->locks.root, start);
+         at.item != NULL && rk_bytes_has_prefix(omap_item_key(at.item), prefix);
+         at = omap_next(sm->locks.root, at)) {
+        delay_if_protected(sm, at.item);
+    }
+    (void)omap_delete_prefix(&sm->locks, prefix);
 }
 
 /* --- commands --- */

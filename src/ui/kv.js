@@ -1,5 +1,5 @@
 // Reads and writes keys through the API. Every write is a compare-and-set.
-import { escapeKey, read, write } from './api.js';
+import { ApiError, escapeKey, read, write } from './api.js';
 import { confirmBreak } from './dialog.js';
 import { bytesOf, preview } from './format.js';
 import { isSecret, loadSecrets, MASK, secrets } from './secrets.js';
@@ -93,8 +93,14 @@ export function save(key, base, text, message) {
 }
 
 /**
- * Returns false if `base` is out of date.
+ * Returns false if `base` is out of date. Refuses a protected lock, which the `cas` of this request would break.
  * @param {string} key @param {Entry | null} base @param {string} message
  */
-export const remove = (key, base, message) => confirmBreak((query) =>
-  write('DELETE', `${pathOf(key)}?cas=${versionOf(base)}${query && `&${query}`}`, undefined, message));
+export async function remove(key, base, message) {
+  /** @type {ListedLock[]} */
+  const [lock] = base && base.Session ? await (await read(`locks?prefix=${encodeURIComponent(key)}`)).json() : [];
+  if (lock && lock.Key === key && lock.Protected) {
+    throw new ApiError(409, `A session holds this lock. End it on the Locks page, or run raftkv session destroy ${lock.Session}.`, false);
+  }
+  return confirmBreak((query) => write('DELETE', `${pathOf(key)}?cas=${versionOf(base)}${query && `&${query}`}`, undefined, message));
+}

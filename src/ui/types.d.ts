@@ -35,7 +35,7 @@ interface Listed extends Entry { Key: string; KeyBytes?: string; Value: string }
 interface Difference { name: string; sourceKey: string; Key: string; Action: string; source: Listed | null; target: Listed | null; obstacle: string }
 interface Session { ID: string; Name: string; Node: string; TTL: string; Behavior: string; CreateIndex: number }
 interface Claimant { Session: string; SessionName?: string }
-interface ListedLock extends Partial<Claimant> { Key: string; AcquireIndex?: number; Since?: string; Waiters?: Claimant[]; DelayMs?: number }
+interface ListedLock extends Partial<Claimant> { Key: string; AcquireIndex?: number; Since?: string; Protected?: boolean; Waiters?: Claimant[]; DelayMs?: number }
 
 interface Attribution { Time: string | null; Author: { AccessorID: string; Description: string; Address: string } | null; Message: string }
 

@@ -65,6 +65,19 @@ exports['invalid JSON, leaving an edit and deleting are asked about'] = async ({
   await node.holds('..', null);
 };
 
+exports['a protected lock is not deleted'] = async ({ page, node }) => {
+  const session = await node.lock('protected/job', 'holder');
+  assert(await node.put(`locks/protected/job?acquire=${session}&queue=1s`));
+  await page.open(node, 'keys?in=protected/');
+  await page.click('.keys a', 'job');
+  await page.sees('.tag', 'locked by');
+  await page.click('button', 'Delete');
+  await page.click('dialog button', 'Delete');
+  await page.sees('body', `raftkv session destroy ${session}`);
+  await node.holds('protected/job', 'holder');
+  await node.put(`session/destroy/${session}`);
+};
+
 exports['a large folder comes in pages, and is searched to its end'] = async ({ page, node }) => {
   for (let batch = 10; batch < 21; batch++) {
     await node.setAll(Array.from({ length: 1000 }, (_, i) => `many/&${batch * 1000 + i}`));

@@ -58,6 +58,9 @@ static void key_begin(struct lock_list *list, const struct sm_held_lock *lock)
         session_render(list, &lock->session);
         rk_json_member_u64(json, "AcquireIndex", lock->acquire_index);
     }
+    if (lock != NULL && lock->is_protected) {
+        rk_json_member_bool(json, "Protected", true);
+    }
     if (lock != NULL && lock->acquired_wall_ms != 0) {
         timestamp_render(json, "Since", lock->acquired_wall_ms);
     }

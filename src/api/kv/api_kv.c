@@ -24,6 +24,7 @@
 #include "api/warning.h"
 #include "base/assert.h"
 #include "base/net/http_status.h"
+#include "base/text/lock_advice.h"
 #include "base/text/parse.h"
 #include "statemachine/command.h"
 
@@ -315,6 +316,15 @@ static bool lock_fault(const struct api_call *call, const struct sm_result *resu
     if (result->reason == SM_SESSION_UNKNOWN) {
         answer_error(response, 500, ERROR_INVALID_SESSION, "invalid session ");
         answer_append_quoted(&response->body, call->parameters.acquire);
+        return true;
+    }
+    if (result->reason == SM_LOCK_HELD && result->body.size == RK_UUID_SIZE) {
+        struct rk_uuid holder;
+        char text[RK_UUID_TEXT_SIZE];
+        memcpy(holder.bytes, result->body.data, RK_UUID_SIZE);
+        rk_uuid_format(&holder, text);
+        answer_text_begin(response, HTTP_STATUS_CONFLICT);
+        rk_buf_printf(&response->body, LOCK_ADVICE, text);
         return true;
     }
     if (result->reason == SM_TOO_MANY_LOCKS) {

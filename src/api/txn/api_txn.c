@@ -12,6 +12,7 @@
 #include "api/schema/validator.h"
 #include "api/txn/api_txn_registry.h"
 #include "base/assert.h"
+#include "base/text/lock_advice.h"
 #include "statemachine/access/authorize.h"
 #include "statemachine/txn.h"
 
@@ -265,6 +266,20 @@ static void session_append(struct rk_buf *what, const struct txn_op *op,
     rk_buf_append_text(what, "\"");
 }
 
+static void held_append(struct rk_buf *what, const struct txn_op *op,
+                        const struct sm_txn_error *error)
+{
+    char holder[RK_UUID_TEXT_SIZE];
+
+    if (op->op.verb != SM_KV_DELETE) {
+        key_append(what, "failed to lock ", op->op.key, ", lock is already held");
+        return;
+    }
+    rk_uuid_format(&error->session, holder);
+    key_append(what, "failed to delete ", op->op.key, ", ");
+    rk_buf_printf(what, LOCK_ADVICE, holder);
+}
+
 static void what_make(struct rk_buf *what, const struct txn_op *op,
                       const struct sm_txn_error *error)
 {
@@ -274,7 +289,7 @@ static void what_make(struct rk_buf *what, const struct txn_op *op,
                    op->op.key, ", index is stale");
         break;
     case SM_LOCK_HELD:
-        key_append(what, "failed to lock ", op->op.key, ", lock is already held");
+        held_append(what, op, error);
         break;
     case SM_LOCK_DELAYED:
         key_append(what, "failed to lock ", op->op.key, " due to lock delay");

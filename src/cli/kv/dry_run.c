@@ -4,11 +4,14 @@
 
 #include "base/equal.h"
 #include "base/heap.h"
+#include "base/net/http_status.h"
+#include "base/text/lock_advice.h"
 #include "base/text/parse.h"
 #include "cli/kv/kv_file.h"
 #include "cli/kv/kv_write.h"
 #include "cli/kv/plan.h"
 #include "cli/preview/key_plan.h"
+#include "cli/reply.h"
 #include "cli/schema/precheck.h"
 #include "cli/violation.h"
 #include "cli/warning.h"
@@ -179,6 +182,29 @@ static bool cas_holds(const struct dry_run *run)
                                : run->args->cas == 0 || run->writes.count == 0;
 }
 
+/* Only the listing of locks shows whether a delete needs --cas. */
+static bool lock_check(const struct dry_run *run)
+{
+    if (run->is_prefix || run->writes.count > 0 || run->live.count == 0 ||
+        !run->live.items[0].record.is_locked || args_has(run->args, ARGS_CAS)) {
+        return true;
+    }
+    struct call call = call_begin(run->cli, "GET", "/v1/locks", NULL);
+    url_parameter(&call.url, "prefix", run->scope);
+    (void)call_send(&call);
+    const json_t *lock = json_array_get(call_json(&call), 0);
+    const bool is_read = call.response.status == HTTP_STATUS_OK;
+    const bool is_protected = json_is_true(json_object_get(lock, "Protected")) &&
+                              strcmp(reply_text(lock, "Key"), run->scope) == 0;
+    if (!is_read) {
+        (void)cli_refused(run->cli, call.what, &call.response);
+    } else if (is_protected) {
+        cli_note(run->cli, LOCK_ADVICE, reply_text(lock, "Session"));
+    }
+    call_done(&call);
+    return is_read && !is_protected;
+}
+
 static enum cli_exit predict(const struct dry_run *run)
 {
     const struct cli *cli = run->cli;
@@ -193,7 +219,7 @@ static enum cli_exit predict(const struct dry_run *run)
     }
     if (!cas_holds(run)) {
         result = kv_write_cas_fail(cli, run->args);
-    } else if (!schemas_check(run) || !apps_check(run, &plan, &preview)) {
+    } else if (!lock_check(run) || !schemas_check(run) || !apps_check(run, &plan, &preview)) {
         result = CLI_REFUSED;
     }
     if (cli->json) {

@@ -63,6 +63,17 @@ void sm_kv_apply_delete(struct sm *sm, raft_index index, const struct sm_command
 static void apply(struct sm *sm, const struct sm_place *place, const struct sm_command *command,
                   struct sm_result *ret)
 {
+    struct sm_kv_entry entry;
+
+    if (!command->delete.has_cas && sm->locks.root != NULL) {
+        const struct sm_root root = sm_view(sm);
+        if (sm_kv_get(&root, command->delete.key, &entry) && entry.is_protected) {
+            ret->reason = SM_LOCK_HELD;
+            ret->modify_index = entry.modify_index;
+            rk_buf_append(&ret->body, entry.session.bytes, RK_UUID_SIZE);
+            return;
+        }
+    }
     sm_kv_apply_delete(sm, place->index, &command->delete, ret);
 }
 
@@ -138,8 +149,7 @@ void sm_kv_apply_delete_prefix(struct sm *sm, raft_index index,
     sm_tell_removing_prefix(sm, index, command->prefix);
     sm_apps_removing_prefix(&sm->apps, index, sm->kv.root, command->prefix);
     if (omap_delete_prefix(&sm->kv, command->prefix) > 0) {
-        sm_queue_deleting_prefix(sm, command->prefix);
-        (void)omap_delete_prefix(&sm->locks, command->prefix);
+        sm_lock_drop_prefix(sm, command->prefix);
         sm_ttl_drop_prefix(sm, command->prefix);
         sm_tombstones_add_prefix(&sm->tombstones, command->prefix, index);
         sm->kv_index = index;

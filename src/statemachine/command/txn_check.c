@@ -13,6 +13,7 @@ enum { REGISTRY_COST = 1024 }; /* the names of all members of a service, rendere
 struct key_state {
     bool exists;
     bool is_held;
+    bool is_protected; /* and no earlier operation has checked its index or its holder */
     bool has_ttl;
     struct rk_uuid holder;
     raft_index modify_index;
@@ -61,6 +62,7 @@ static struct key_state state_of(const struct check *check, struct rk_bytes key)
         state = (struct key_state){
             .exists = true,
             .is_held = entry.is_locked,
+            .is_protected = entry.is_protected,
             .has_ttl = entry.ttl_ms > 0,
             .holder = entry.session,
             .modify_index = entry.modify_index,
@@ -95,6 +97,7 @@ static void state_write(struct check *check, const struct sm_kv_op *op,
     after.flags = op->flags;
     after.modify_index = is_same && !changes_lock ? before->modify_index : check->place->index;
     after.is_held = op->verb == SM_KV_LOCK || (op->verb != SM_KV_UNLOCK && before->is_held);
+    after.is_protected = before->is_protected && after.is_held;
     if (op->verb == SM_KV_LOCK) {
         after.holder = op->session;
     }
@@ -155,12 +158,16 @@ static enum sm_reason session_check(const struct sm_kv_op *op, const struct key_
 }
 
 static enum sm_reason delete_check(struct check *check, const struct sm_kv_op *op,
-                                   const struct key_state *state)
+                                   const struct key_state *state, struct sm_txn_error *error)
 {
     const struct key_state gone = {.exists = false};
 
     if (op->verb == SM_KV_DELETE_CAS && state->exists && state->modify_index != op->index) {
         return SM_STALE_INDEX;
+    }
+    if (op->verb == SM_KV_DELETE && state->is_protected) {
+        error->session = state->holder;
+        return SM_LOCK_HELD;
     }
     state_set(check, op->key, &gone);
     return SM_DONE;
@@ -190,8 +197,12 @@ static enum sm_reason tree_delete_check(struct check *check, const struct sm_kv_
 static enum sm_reason op_check(struct check *check, const struct sm_kv_op *op,
                                struct sm_txn_error *error)
 {
-    const struct key_state state = state_of(check, op->key);
+    struct key_state state = state_of(check, op->key);
 
+    if (state.is_protected && (op->verb == SM_KV_CHECK_INDEX || op->verb == SM_KV_CHECK_SESSION)) {
+        state.is_protected = false;
+        state_set(check, op->key, &state);
+    }
     switch (op->verb) {
     case SM_KV_SET:
         state_write(check, op, &state, false);
@@ -219,7 +230,7 @@ static enum sm_reason op_check(struct check *check, const struct sm_kv_op *op,
         return state.exists ? SM_KEY_EXISTS : SM_DONE;
     case SM_KV_DELETE:
     case SM_KV_DELETE_CAS:
-        return delete_check(check, op, &state);
+        return delete_check(check, op, &state, error);
     case SM_KV_DELETE_TREE:
         return tree_delete_check(check, op);
     case SM_REGISTRY_GET:
@@ -253,13 +264,15 @@ static uint32_t value_size_now(const struct check *check, const struct sm_kv_op 
 
 /* Returns the number of operations up to the last one that depends on the state. The writes after it cannot fail, and
  * nothing reads what they would put in the overlay. */
-static uint32_t dependent_count(struct rk_bytes ops)
+static uint32_t dependent_count(const struct sm_root *root, struct rk_bytes ops)
 {
     struct sm_kv_op op;
     uint32_t count = 0;
 
     for (uint32_t i = 0; sm_kv_op_next(&ops, &op); i++) {
-        count = op.verb == SM_KV_SET || op.verb == SM_KV_DELETE ? count : i + 1;
+        const bool cannot_fail = op.verb == SM_KV_SET || (op.verb == SM_KV_DELETE &&
+                                                          omap_find(root->locks, op.key) == NULL);
+        count = cannot_fail ? count : i + 1;
     }
     return count;
 }
@@ -286,7 +299,7 @@ bool sm_txn_check(const struct sm_root *root, struct sm *sm, const struct sm_pla
     bool is_good = true;
 
     check.cost_max = sm != NULL ? sm->answer_cost_max : SM_TXN_COST_MAX;
-    check.dependent_count = dependent_count(txn->ops);
+    check.dependent_count = dependent_count(root, txn->ops);
     omap_heap_init(&check.heap, 1);
     omap_init(&check.overlay, &check.heap);
     check.registry = (struct txn_registry){

@@ -22,7 +22,7 @@ static bool tombstone_is_legal(const struct omap_entry *entry)
 /* sm_image_finish() verifies that the locked key exists. */
 static bool lock_is_legal(const struct omap_entry *entry)
 {
-    return entry->key.size > 0 && entry->value.size == RK_UUID_SIZE && entry->flags == 0 &&
+    return entry->key.size > 0 && entry->value.size == RK_UUID_SIZE && entry->flags <= 1 &&
            entry->create_index == entry->modify_index && entry->lock_index == 0;
 }
 
