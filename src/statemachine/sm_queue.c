@@ -351,6 +351,7 @@ static void grant(struct sm *sm, struct rk_bytes key, const struct sm_waiter *wa
     op.value = old.value;
     sm->cause = SM_CAUSE_ACQUIRE;
     sm_lock_take(sm, entry_of(sm), &op, ret);
+    sm_lock_protect(sm, key);
     grant_put(sm, key, waiter->ticket, false);
 }
 
@@ -501,6 +502,8 @@ void sm_queue_join(struct sm *sm, const struct sm_command_queue *command, struct
         }
     } else if (!report_held(sm, command, ret)) {
         place_add(sm, command, &waiter, ret);
+    } else {
+        sm_lock_protect(sm, command->key);
     }
     if (ret->reason == SM_DONE) {
         lease_renew(sm, command->owner);
