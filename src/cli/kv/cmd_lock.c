@@ -3,6 +3,8 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/timerfd.h>
+#include <unistd.h>
 
 #include "base/clock.h"
 #include "base/limits.h"
@@ -21,6 +23,8 @@ enum {
     RETRY_MS = 500,  /* between two requests of which the first was in vain */
     BY_SIGNAL = 128, /* added to its number: a shell's status of who ended so */
     FENCE_SIZE = 24,
+    OVERTIME_MS = 1000, /* after --wait: for the last response, and again to end the session */
+    ATTEMPT_MS = 2000,  /* before that overtime begins, even if --wait is shorter */
     GATE_MS =
         1000, /* for a single attempt with --limit, because it must pass others who make theirs */
 };
@@ -42,6 +46,7 @@ struct waiting {
     bool was_free;          /* the key was free after the last failed attempt to lock it */
     uint64_t until_ms;      /* UINT64_MAX: as long as it takes */
     uint64_t gate_until_ms; /* the end of a single attempt with --limit; 0 before it */
+    int timer;              /* interrupts the requests that outlast --wait; 0: none */
     int signal;             /* that came meanwhile; 0: none */
     bool is_unguarded;      /* something may run on: the lock ends with its session */
 };
@@ -56,6 +61,31 @@ static bool is_signalled(struct waiting *waiting)
         waiting->signal = signal != SIGUSR1 && signal != SIGUSR2 ? signal : waiting->signal;
     }
     return waiting->signal != 0;
+}
+
+/* `at_ms` is 0 to stop the timer. */
+static void timer_set(struct waiting *waiting, uint64_t at_ms)
+{
+    const struct itimerspec when = {
+        .it_value = {.tv_sec = (time_t)(at_ms / 1000), .tv_nsec = (long)(at_ms % 1000) * 1000000}};
+
+    if (waiting->timer > 0) {
+        (void)timerfd_settime(waiting->timer, TFD_TIMER_ABSTIME, &when, NULL);
+        waiting->lock.interrupts[1] = at_ms != 0 ? waiting->timer : 0;
+    }
+}
+
+/* Reports the failure of the last request, unless the timer has interrupted it. */
+static int request_failed(const struct waiting *waiting)
+{
+    const struct client_response *answer = &waiting->lock.call.response;
+    const int timer[CLIENT_INTERRUPTS_MAX] = {waiting->timer};
+
+    if (answer->status == 0 && !client_rest(timer, 0)) {
+        return (int)cli_fail(waiting->cli, CLI_REFUSED,
+                             "the cluster did not respond within the time of --wait");
+    }
+    return (int)cli_refused(waiting->cli, "lock", answer);
 }
 
 /* A node names the TTL in nanoseconds, and its bounds, of which the least is a setting of the cluster. */
@@ -73,7 +103,7 @@ static int session_refused(const struct waiting *waiting)
     if (sscanf(words, "Invalid Session TTL '%*[0-9]', must be between [%31[0-9a-z.]=%31[0-9a-z.]]",
                least, most) != 2 ||
         rk_parse_duration(least, &least_ns) != RK_OK) {
-        return (int)cli_refused(waiting->cli, "lock", answer);
+        return request_failed(waiting);
     }
     rk_buf_init(&half, sizeof(least));
     rk_duration_append_ns((uint64_t)least_ns / 2, &half); /* an exact session has twice the TTL */
@@ -195,6 +225,13 @@ static enum lock_answer slot_take(struct waiting *waiting)
     return answer;
 }
 
+static enum lock_answer free_take(struct lock *lock)
+{
+    const enum lock_answer answer = lock_take(lock);
+
+    return answer == LOCK_YES ? lock_protect(lock) : answer;
+}
+
 /* Without --limit, --try joins no queue. It looks first, so that it does not overtake a waiter. */
 static enum lock_answer attempt(struct waiting *waiting)
 {
@@ -216,7 +253,7 @@ static enum lock_answer attempt(struct waiting *waiting)
         /* An attempt that cannot overtake a waiter is still made, because it shows a token that may not lock the key. */
         if (waiting->is_try) {
             return waiting->limit == 1 && (survey->held_count > 0 || survey->waiters_count == 0)
-                       ? lock_take(lock)
+                       ? free_take(lock)
                        : LOCK_NO;
         }
         lock_survey_print(&waiting->survey, lock, "waiting, because ");
@@ -225,7 +262,7 @@ static enum lock_answer attempt(struct waiting *waiting)
     if (waiting->limit > 1) {
         return slot_take(waiting);
     }
-    return waiting->is_try ? lock_take(lock) : turn_take(waiting);
+    return waiting->is_try ? free_take(lock) : turn_take(waiting);
 }
 
 /* With --limit, a refusal at the gate says nothing about the slots. */
@@ -284,7 +321,7 @@ static int lock_await(struct waiting *waiting)
             is_denied && has_waited &&
             credentials_may_be_rotating(&waiting->cli->credentials, &denied_since_ms);
         if (((answer == LOCK_REFUSED || is_denied) && !is_rotating) || is_late) {
-            return (int)cli_refused(waiting->cli, "lock", &lock->call.response);
+            return request_failed(waiting);
         }
         denied_since_ms = is_denied ? denied_since_ms : 0;
         has_waited = true;
@@ -323,9 +360,10 @@ static int command_run(struct waiting *waiting, const char *variable, char **arg
         return held.report.status;
     }
     if (status == RK_OK) {
-        fprintf(cli->err, "raftkv: lock: %s was lost; the command was stopped%s%s\n",
-                waiting->lock.name, held.advice != NULL ? "; " : "",
-                held.advice != NULL ? held.advice : "");
+        fprintf(cli->err, "raftkv: lock: %s was lost; %s%s%s\n", waiting->lock.name,
+                held.report.was_refused ? "the command may have run on without it"
+                                        : "the command was stopped",
+                held.advice != NULL ? "; " : "", held.advice != NULL ? held.advice : "");
     } else {
         fprintf(cli->err, "raftkv: lock: cannot supervise the command: %s\n",
                 status == RK_IO ? strerror(errno) : "the supervisor process was killed");
@@ -335,11 +373,16 @@ static int command_run(struct waiting *waiting, const char *variable, char **arg
 
 static int lock_run(struct waiting *waiting, const char *variable, char **argv)
 {
+    if (!waiting->is_try && waiting->until_ms != UINT64_MAX) {
+        waiting->timer = timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC);
+        timer_set(waiting,
+                  rk_max_u64(waiting->until_ms, rk_boottime_ms() + ATTEMPT_MS) + OVERTIME_MS);
+    }
     int result = session_open(waiting);
-
     if (result == CLI_DONE) {
         result = lock_await(waiting);
         lock_queue_leave(&waiting->queue);
+        timer_set(waiting, result == CLI_DONE ? 0 : rk_boottime_ms() + OVERTIME_MS);
         result = result == CLI_DONE ? command_run(waiting, variable, argv) : result;
         if (!waiting->is_unguarded && !lock_give_back(&waiting->lock)) {
             fprintf(waiting->cli->err,
@@ -440,6 +483,9 @@ enum cli_exit cmd_lock(struct cli *cli, const struct args *args)
         lock_slots_init(&waiting.slots, &waiting.lock, waiting.limit);
     }
     const int result = lock_run(&waiting, args->fence_env, argv);
+    if (waiting.timer > 0) {
+        (void)close(waiting.timer);
+    }
     lock_done(&waiting.lock);
     signals_close(&waiting);
     if (waiting.signal != SIGQUIT && result == BY_SIGNAL + waiting.signal) { /* no core of ours */

@@ -7,9 +7,11 @@
 
 #include "base/clock.h"
 #include "base/limits.h"
+#include "base/min.h"
 #include "base/net/http_status.h"
 #include "base/net/local_proxy.h"
 #include "base/text/json_write.h"
+#include "base/text/parse.h"
 #include "cli/backoff.h"
 #include "cli/classify.h"
 #include "cli/kv/kv_file.h"
@@ -20,6 +22,7 @@ enum {
     RENEWALS = 3,     /* per TTL */
     ANSWER_MS = 1000, /* minimum request timeout; the supervisor enforces a shorter TTL */
     RETRY_MS = 200,
+    HEADERS_SIZE_MAX = 16 << 10,
     OUTRUN_MAX = 10,                       /* retries after concurrent writes of the key */
     BODY_SIZE_MAX = 2 * RK_VALUE_SIZE_MAX, /* the value in base64, plus the JSON around it */
 };
@@ -326,6 +329,32 @@ enum lock_answer lock_take_for(struct lock *lock, const char *held)
 {
     lock->gate = held;
     return fence_take(lock, ops_send(lock, "lock", held));
+}
+
+/* If the key has just been deleted, this request may acquire it anew, with a higher fencing token. */
+enum lock_answer lock_protect(struct lock *lock)
+{
+    struct client_response *response = &lock->call.response;
+    char fence[24];
+    char state[16];
+    struct rk_buf headers;
+    uint64_t index = 0;
+
+    rk_buf_init(&headers, HEADERS_SIZE_MAX);
+    call_next(&lock->call, "PUT", "/v1/locks/", lock->key);
+    url_parameter(&lock->call.url, "acquire", lock->session);
+    url_parameter(&lock->call.url, "queue", "1ms");
+    response->headers = &headers;
+    const enum lock_answer answer = lock_send(lock);
+    client_header(response, "X-Raftkv-Fence:", fence, sizeof(fence));
+    client_header(response, "X-Raftkv-Queue:", state, sizeof(state));
+    response->headers = NULL;
+    rk_buf_done(&headers);
+    if (answer == LOCK_YES && rk_parse_u64(fence, &index) != RK_OK) {
+        return strcmp(state, "unavailable") == 0 ? LOCK_YES : LOCK_NO;
+    }
+    lock->fence = rk_max_u64(lock->fence, index);
+    return answer == LOCK_REFUSED ? LOCK_YES : answer;
 }
 
 void lock_gate_release(struct lock *lock)

@@ -75,6 +75,10 @@ enum lock_answer lock_take(struct lock *lock);
 /* Like lock_take(), but also unlocks the key `held`, or else does nothing. Does not preserve the content of either key. */
 enum lock_answer lock_take_for(struct lock *lock, const char *held);
 
+/* Acquires a key that the session holds once more through its queue, which protects the lock against a careless delete. Without
+ * a queue the lock stays as it is. Returns LOCK_NO if the session has lost the lock, and never LOCK_REFUSED. */
+enum lock_answer lock_protect(struct lock *lock);
+
 /* Gives an empty key LOCK_FLAGS if it may lack them, as lock_take() does. Call it after lock_look() has returned LOCK_YES. */
 void lock_flags_set(struct lock *lock);
 

@@ -106,6 +106,7 @@ enum lock_answer lock_slots_take(struct lock_slots *slots, struct lock_queue *qu
     if (answer == LOCK_YES) {
         slots->is_past_gate = true;
         answer = slot_take(slots, lock, until_ms);
+        answer = answer == LOCK_YES ? lock_protect(lock) : answer;
     }
     if (answer != LOCK_NO || !slots->is_past_gate) {
         slots->index = 0;

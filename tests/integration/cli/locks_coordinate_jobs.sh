@@ -131,13 +131,26 @@ wait_for 20 "its SIGTERM" test -s "$WORK/term"
 kill -HUP "$unit"
 must lock short --wait 20s -- true
 wait "$unit"
+
+# A reload during the job does not cut the wait short.
+# shellcheck disable=SC2016 # the command's shell expands it
+raftkv lock reloaded --at-least 1h -- bash -c 'trap exit HUP; echo >$0/reloadable; while :; do read -rt 0.1 _; done <>"$0/k.fifo"' "$WORK" &
+unit=$!
+CHILDREN+=($!)
+wait_for 20 "the command" test -s "$WORK/reloadable"
+kill -HUP "$unit"
+wait_for 20 "the command's end" has_no_child "$unit"
+expect_exit 75 "pid $unit" lock reloaded --wait 300ms -- true
+kill -TERM "$unit"
+wait "$unit"
+
 # The loss is noticed while the command runs, or else at the end of the wait.
-[[ $(raftkv lock short --at-least 500ms -- raftkv kv delete short 2>&1) == *"short was lost"* ]] || fail "a lost lock is not reported"
+[[ $(raftkv lock short --at-least 500ms -- raftkv kv delete short --recurse 2>&1) == *"short was lost"* ]] || fail "a lost lock is not reported"
 
 note "--at-least with a lock that is lost while the command runs, or after it has exited"
 job_start cut cut --at-least 1h
 job_await cut
-must kv delete cut
+must kv delete cut --recurse
 wait "${JOBS[cut]}"
 [[ $? = 1 && $(<"$WORK/cut.err") == *"the command was stopped"* ]] || fail "the loss is no failure: $(<"$WORK/cut.err")"
 job_start ended ended --at-least 1h --ttl $((5 * SLOW))s
