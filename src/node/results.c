@@ -44,12 +44,12 @@ static void apply_entries(struct node *node, struct apply_run run)
         }
         sm_result_init(&result);
         apply_entry(&node->applier, &frame, &result);
-        check_expiry_applied(&node->check_expiry, id,
-                             is_command && result.accepted ? frame.body
-                                                           : (struct rk_bytes){.size = 0});
+        const struct rk_bytes accepted =
+            is_command && result.accepted ? frame.body : (struct rk_bytes){.size = 0};
+        check_expiry_applied(&node->check_expiry, id, accepted);
+        expiry_applied(&node->expiry, id.term, accepted);
         snapshots_applied(&node->snaps, &frame);
         if (is_command) {
-            expiry_applied(&node->expiry, id.term, frame.body);
             outages_applied(&node->outages, context->sm, id.index, node->status.log_end_at_start);
         }
         digests_applied(&node->check.digests, context->sm, id.index);

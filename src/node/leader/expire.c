@@ -19,6 +19,7 @@ void expiry_applied(struct node_expiry *expiry, raft_term term, struct rk_bytes 
     const struct rk_uuid highest = highest_id();
     struct sm_command decoded;
 
+    expiry->applied_term = term;
     if (command.size > 0 && *command.data == SM_COMMAND_SESSION_PAUSE &&
         sm_command_decode(command, &decoded) == RK_OK &&
         rk_uuid_equal(&decoded.pause.last, &highest)) {
@@ -33,8 +34,15 @@ static bool is_term_settled(const struct node_expiry *expiry, const struct node_
 
     return expiry->settled_term == term || expiry->paused_term == term ||
            (!context_is_leader(context) && context->view.snapshot.term == term) ||
-           sm_feature_level(context->sm) < RK_FEATURE_LEVEL_MAX ||
-           sm_view(context->sm).sessions == NULL;
+           (expiry->applied_term == term && (sm_feature_level(context->sm) < RK_FEATURE_LEVEL_MAX ||
+                                             sm_view(context->sm).sessions == NULL));
+}
+
+/* Before an entry of the leader's own term is applied, the state may still lack sessions. */
+static bool may_propose(const struct node_expiry *expiry, const struct node_context *context)
+{
+    return context_may_propose(context, expiry->proposed) &&
+           expiry->applied_term == context->view.hard_state.term;
 }
 
 /* A node that was frozen first receives old messages, so a contact after a gap counts only once it has lasted. */
@@ -105,7 +113,7 @@ void expiry_turn(struct node_expiry *expiry)
     };
 
     leader_observe(expiry, context, now.time_ms);
-    if (!context_may_propose(context, expiry->proposed) || context->now_ms < expiry->retry_ms) {
+    if (!may_propose(expiry, context) || context->now_ms < expiry->retry_ms) {
         return;
     }
     if (!is_term_settled(expiry, context)) {
@@ -130,7 +138,7 @@ uint64_t expiry_deadline_ms(const struct node_expiry *expiry)
         is_term_settled(expiry, context) ? sm_next_deadline_ms(context->sm) : 0;
     const uint64_t time_ms = cluster_time_ms(expiry->time, context->now_ms);
 
-    if (next_ms == UINT64_MAX || !context_may_propose(context, expiry->proposed)) {
+    if (next_ms == UINT64_MAX || !may_propose(expiry, context)) {
         return UINT64_MAX; /* any event that changes this also wakes the event loop */
     }
     const uint64_t due_ms =

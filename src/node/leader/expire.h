@@ -25,6 +25,7 @@ struct node_expiry {
     struct raft_entry_id proposed; /* the latest entry */
     uint64_t retry_ms;             /* the earliest time for the next entry */
 
+    raft_term applied_term; /* of the last applied entry */
     raft_term paused_term;  /* of the last applied entry that has completed a pause */
     raft_term settled_term; /* the last settled term whose leader this node has known */
     uint64_t led_ms;        /* the cluster time until which that leader is known to have worked */
@@ -33,7 +34,7 @@ struct node_expiry {
     struct session_pause pause; /* the last slice that this node has proposed */
 };
 
-/* Must be called for every applied command. */
+/* Must be called for every applied entry. `command` is empty if the entry has none. */
 void expiry_applied(struct node_expiry *expiry, raft_term term, struct rk_bytes command);
 
 /* Proposes to expire as many of the overdue items as fit into one entry. */

@@ -181,7 +181,11 @@ START_TEST(new_leader_postpones_all_sessions_in_slices_before_it_ends_one)
     struct rk_buf bytes;
 
     fixture_lead();
-    for (uint32_t id = 0; id < 2 * EXPIRY_PAUSE_MAX + 1; id++) {
+    fixture.node->expiry = (struct node_expiry){.proposals = &fixture.node->proposals,
+                                                .time = &fixture.node->log.time};
+    turn(); /* the state has no sessions, but the unapplied entries might */
+    expiry_applied(&fixture.node->expiry, 1, (struct rk_bytes){.size = 0});
+    for (uint32_t id = 0; id < 3 * EXPIRY_PAUSE_MAX; id++) {
         make_session_with(id);
     }
     fixture.node->expiry.led_ms = cluster_time_ms(&fixture.node->log.time, ++context->now_ms);
