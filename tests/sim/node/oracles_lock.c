@@ -143,6 +143,20 @@ static void renew(struct world *world, const struct rk_frame *frame, const struc
     }
 }
 
+/* Time without a leader moves the last renewal forward, but never into the future. */
+static void postpone(struct world *world, const struct rk_frame *frame,
+                     const struct session_pause *pause)
+{
+    for (uint32_t i = 0; i < world->sessions_count; i++) {
+        struct session_model *session = &world->sessions[i];
+        if (memcmp(session->id.bytes, pause->first.bytes, RK_UUID_SIZE) >= 0 &&
+            memcmp(session->id.bytes, pause->last.bytes, RK_UUID_SIZE) <= 0) {
+            const uint64_t moved_ms = session->renewed_ms + pause->duration_ms;
+            session->renewed_ms = moved_ms < frame->time_ms ? moved_ms : frame->time_ms;
+        }
+    }
+}
+
 static void destroy(struct world *world, const struct rk_frame *frame, const struct rk_uuid *id)
 {
     struct session_model *session = find_alive(world, id);
@@ -162,6 +176,8 @@ void oracle_lock_committed(struct world *world, const struct rk_frame *frame,
         renew(world, frame, &command->session.id);
     } else if (command->type == SM_COMMAND_SESSION_DESTROY) {
         destroy(world, frame, &command->session.id);
+    } else if (command->type == SM_COMMAND_SESSION_PAUSE) {
+        postpone(world, frame, &command->pause);
     } else if (command->type == SM_COMMAND_EXPIRE) {
         expire(world, frame, &command->expire);
     } else if (command->type == SM_COMMAND_KV_OP) {
