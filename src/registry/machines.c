@@ -10,6 +10,16 @@ bool registry_item_is_of_machine(const struct registry_item *item)
                      registry_number(&item->record, REGISTRY_CHECK_SHOWS_DEFINITION) == 0;
 }
 
+static bool has_agent_check(struct registry_walk *checks)
+{
+    for (struct registry_item check; registry_walk_next(checks, &check);) {
+        if (registry_item_is_of_machine(&check)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool registry_is_machine(const struct registry_root *root, struct rk_bytes node)
 {
     struct registry_walk checks;
@@ -19,12 +29,7 @@ bool registry_is_machine(const struct registry_root *root, struct rk_bytes node)
         return false;
     }
     registry_walk_all(&checks, root, REGISTRY_CHECK, node);
-    while (!registry_item_is_of_machine(&item)) {
-        if (!registry_walk_next(&checks, &item)) {
-            return false;
-        }
-    }
-    return true;
+    return registry_item_is_of_machine(&item) || has_agent_check(&checks);
 }
 
 static void row_copy(struct registry *registry, const struct omap_entry *row)
@@ -65,11 +70,7 @@ static bool has_stopped(const struct registry *registry, const struct registry_r
                              instance, &other));
     }
     registry_walk_checks(&checks, &root, item->node, item->id);
-    bool is_of_machine = is_on_host;
-    while (!is_of_machine && registry_walk_next(&checks, &other)) {
-        is_of_machine = registry_item_is_of_machine(&other);
-    }
-    return is_of_machine;
+    return is_on_host || has_agent_check(&checks);
 }
 
 /* Removals come last, because a host goes with its last item, and the sessions with its check. */
