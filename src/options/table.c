@@ -292,9 +292,8 @@ static const struct options_row rows[] = {
      AT(reap_critical_after_ms),
      .help = "Time that a service instance may stay critical before the cluster deregisters it. A "
              "check can override this time with `DeregisterCriticalServiceAfter`. A value of `0s` "
-             "disables this cleanup. Unless you set this option, it spares an instance whose check "
-             "answers "
-             "503 or `NOT_SERVING`. The cluster uses the leader's value."},
+             "disables this cleanup. Unless you set this option, it applies only to the instances "
+             "of a machine that has been dead for that long. The cluster uses the leader's value."},
     {.key = "health-timeout",
      .kind = OPTIONS_TIME,
      .value = "15s",

@@ -95,7 +95,7 @@ struct search {
     raft_index index;
     const struct registry_item *instance;
     struct rk_bytes node_address;
-    bool ignores_declined;
+    enum registry_endpoint_filter filter;
     uint32_t budget;
     struct rk_buf *found;
 };
@@ -109,7 +109,8 @@ static bool has_failed(const struct search *search, const struct registry_item *
     while (registry_walk_next(&walk, &check)) {
         if (registry_check_status(&check) == REGISTRY_CRITICAL && registry_check_is_vital(&check) &&
             check.modify_index < search->index && has_result(&check) &&
-            !(search->ignores_declined && registry_check_is_declined(&check.record))) {
+            !(search->filter == REGISTRY_ENDPOINT_FAILED &&
+              registry_check_is_declined(&check.record))) {
             return true;
         }
     }
@@ -168,7 +169,8 @@ static void instance_visit(struct search *search, struct rk_bytes node, struct r
     const bool exists = registry_get(search->root, REGISTRY_SERVICE, node, id, &other);
 
     RK_ASSERT(exists); /* every index entry has a row */
-    if (other.modify_index == search->index || !has_failed(search, &other)) {
+    if (other.modify_index == search->index ||
+        (search->filter != REGISTRY_ENDPOINT_ALL && !has_failed(search, &other))) {
         return;
     }
     /* Every machine has its own loopback addresses. */
@@ -216,26 +218,18 @@ static void node_visit(struct search *search, struct rk_bytes node, struct rk_by
     scan(search, nothing, port_of(search->instance), node, instance_visit);
 }
 
-static bool any_check_is_critical(const struct registry_root *root)
+void registry_endpoint_find(const struct registry_root *root, raft_index index,
+                            const struct registry_item *instance,
+                            enum registry_endpoint_filter filter, struct rk_buf *ret)
 {
-    const uint8_t critical = REGISTRY_ORDER_CRITICAL;
-
-    return omap_prefix_total(root->orders, (struct rk_bytes){.data = &critical, .size = 1}).count >
-           0;
-}
-
-void registry_endpoint_find_failed(const struct registry_root *root, raft_index index,
-                                   const struct registry_item *instance, bool ignores_declined,
-                                   struct rk_buf *ret)
-{
-    if (port_of(instance) == 0 || !any_check_is_critical(root)) {
+    if (port_of(instance) == 0) {
         return;
     }
     struct search search = {.root = root,
                             .index = index,
                             .instance = instance,
                             .node_address = node_address(root, instance->node),
-                            .ignores_declined = ignores_declined,
+                            .filter = filter,
                             .budget = REGISTRY_ENDPOINT_SEARCH_MAX,
                             .found = ret};
     const struct rk_bytes address =

@@ -33,6 +33,16 @@ void registry_checks_remove(struct registry *registry, raft_index index, struct 
 /* leave.c: removes the serfHealth check that the registry created for the node. */
 void registry_host_check_remove(struct registry *registry, raft_index index, struct rk_bytes node);
 
+/* leave.c: removes the instances of a host that has been dead for long, except those that may run elsewhere or have a
+ * deadline of their own. */
+void registry_dead_remove(struct registry *registry, raft_index index, struct rk_bytes node);
+
+/* life.c: call these after an instance was registered, and before a check gets a new status or output. */
+void registry_stamp_registration(struct registry *registry, struct rk_bytes node,
+                                 struct rk_bytes id);
+void registry_stamp_result(struct registry *registry, const struct registry_item *check,
+                           enum registry_status status, struct rk_bytes output);
+
 /* check.c: adds the item to registry_tally() and registry_walk_failing() (`by` = 1), or subtracts it (-1). */
 void registry_tally_add(struct registry *registry, const struct registry_item *item, int by);
 

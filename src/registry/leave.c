@@ -1,6 +1,7 @@
 /* leave.c -- deregisters items, together with the items that depend on them. */
 #include "registry/internal.h"
 #include "registry/kept.h"
+#include "registry/life.h"
 
 static const struct rk_bytes nothing = {.data = NULL, .size = 0};
 
@@ -104,6 +105,20 @@ void registry_unchecked_remove(struct registry *registry, raft_index index, stru
     while (registry_after(registry, REGISTRY_SERVICE, node, service.id, &service)) {
         if (registry_checks_count(registry, node, service.id) == 0) {
             item_remove(registry, index, &service);
+        }
+    }
+    host_tidy(registry, index, node);
+}
+
+void registry_dead_remove(struct registry *registry, raft_index index, struct rk_bytes node)
+{
+    struct registry_item service = {.id = nothing};
+
+    while (registry_after(registry, REGISTRY_SERVICE, node, service.id, &service)) {
+        const struct registry_root root = registry_view(registry);
+        const struct registry_life life = registry_life_of(&root, &service);
+        if (!life.answers && !life.has_deadline && (life.has_failed || !life.has_ttl)) {
+            service_remove(registry, index, &service);
         }
     }
     host_tidy(registry, index, node);

@@ -1,6 +1,7 @@
 /* node.c -- stores catalog nodes, and decides which registrations may change a node's address. */
 #include "base/assert.h"
 #include "registry/internal.h"
+#include "registry/probed.h"
 
 static const struct rk_bytes nothing = {.data = NULL, .size = 0};
 
@@ -132,6 +133,44 @@ bool registry_defines_node(const struct registry_root *root,
         record.fields[REGISTRY_NODE_ADDRESS] = registration->member_address;
     }
     return !stays(registration, &record, &old.record) && records_differ(&record, &old.record);
+}
+
+/* Returns the port of the first instance that is known to run on the host, or 0. */
+static uint16_t own_port(const struct registry_root *root, const struct registry_item *check)
+{
+    struct registry_walk walk;
+    uint16_t port = 0;
+
+    registry_walk_all(&walk, root, REGISTRY_SERVICE, check->node);
+    for (struct registry_item it; port == 0 && registry_walk_next(&walk, &it);) {
+        if (registry_host_has_address(check, registry_text(&it.record, REGISTRY_SERVICE_ADDRESS))) {
+            port = (uint16_t)registry_number(&it.record, REGISTRY_SERVICE_PORT);
+        }
+    }
+    return port;
+}
+
+bool registry_host_adopt(struct registry *registry, raft_index index, struct rk_bytes name,
+                         bool is_alive, uint16_t peer_port)
+{
+    struct registry_root root = registry_view(registry);
+    struct registry_item item;
+    struct rk_buf output;
+
+    if (registry_get(&root, REGISTRY_NODE, name, nothing, &item)) {
+        node_put(registry, index, name, &item.record, false);
+    }
+    root = registry_view(registry);
+    if (!registry_host_check_get(&root, name, &item)) {
+        return false;
+    }
+    rk_buf_init(&output, REGISTRY_TEXT_SIZE_MAX);
+    registry_output_write_host(&output, is_alive, is_alive ? own_port(&root, &item) : peer_port,
+                               false);
+    registry_check_set(registry, index, &item, is_alive ? REGISTRY_PASSING : REGISTRY_CRITICAL,
+                       rk_buf_bytes(&output));
+    rk_buf_done(&output);
+    return true;
 }
 
 void registry_node_move(struct registry *registry, raft_index index, struct rk_bytes name,

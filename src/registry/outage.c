@@ -41,7 +41,7 @@ static struct verdict check_verdict(const struct registry_item *check, struct ve
     const bool has_answered = host.health == HEALTH_PASSING &&
                               registry_text(&check->record, REGISTRY_CHECK_LOCAL_TO).size == 0;
     const bool is_silent = registry_check_connects(&check->record)
-                               ? output.is_silent
+                               ? output.cause == REGISTRY_CAUSE_SILENT
                                : output.mentions_expiry && !has_answered;
     return (struct verdict){.health = is_silent ? HEALTH_SILENT : HEALTH_RESPONDING,
                             .silent_index = check->modify_index};

@@ -34,16 +34,6 @@ static struct rk_bytes after(struct rk_bytes text, const char *mark)
     return at != NULL ? text_between(at + strlen(mark), text.data + text.size) : rk_bytes_of("");
 }
 
-/* Only the beginning of the result counts, because the rest can quote the service's own text. */
-static enum registry_cause cause_of(struct rk_bytes result)
-{
-    if (begins_with(result, "503") || begins_with(result, REGISTRY_SERVING_TEXT "NOT_SERVING")) {
-        return REGISTRY_CAUSE_STANDBY;
-    }
-    return begins_with(result, "connection refused") ? REGISTRY_CAUSE_REFUSED
-                                                     : REGISTRY_CAUSE_OTHER;
-}
-
 /* The last four texts come from strerror_r(). An HTTP response may quote any of them. */
 static bool is_silent(struct rk_bytes output)
 {
@@ -61,6 +51,17 @@ static bool is_silent(struct rk_bytes output)
         }
     }
     return false;
+}
+
+/* Only the beginning of the result counts, because the rest can quote the service's own text. */
+static enum registry_cause cause_of(struct rk_bytes output, struct rk_bytes result)
+{
+    if (begins_with(result, "503") || begins_with(result, REGISTRY_SERVING_TEXT "NOT_SERVING")) {
+        return REGISTRY_CAUSE_STANDBY;
+    }
+    return begins_with(result, "connection refused") ? REGISTRY_CAUSE_REFUSED
+           : is_silent(output)                       ? REGISTRY_CAUSE_SILENT
+                                                     : REGISTRY_CAUSE_OTHER;
 }
 
 static uint16_t port_of(struct rk_bytes output)
@@ -100,7 +101,7 @@ struct registry_output registry_output_read(struct rk_bytes output)
     const struct rk_bytes result = after(output, REGISTRY_RESULT_TEXT);
 
     return (struct registry_output){
-        .cause = cause_of(result),
+        .cause = cause_of(output, result),
         .is_of_probe = begins_with(output, "HTTP ") || begins_with(output, "TCP") ||
                        begins_with(output, "gRPC "),
         .has_timed_out =
@@ -108,7 +109,6 @@ struct registry_output registry_output_read(struct rk_bytes output)
         .has_status = http_status_of(result) != 0 || begins_with(result, REGISTRY_SERVING_TEXT) ||
                       begins_with(result, "rpc error: "),
         .http_status = http_status_of(result),
-        .is_silent = is_silent(output),
         .mentions_expiry = text_contains(output, REGISTRY_TTL_EXPIRED_TEXT),
         .has_answered = text_contains(output, PORT_TEXT),
         .has_listened = text_contains(output, LISTENED_TEXT),

@@ -37,15 +37,15 @@ enum registry_cause {
     REGISTRY_CAUSE_OTHER,
     REGISTRY_CAUSE_REFUSED, /* the machine is up, and the port is closed */
     REGISTRY_CAUSE_STANDBY, /* a running program answers 503 or NOT_SERVING */
+    REGISTRY_CAUSE_SILENT,  /* the probe got no response from the machine */
 };
 
 /* A client can set any output, so each field has a meaning only for its type of check. */
 struct registry_output {
     /* HTTP, TCP and gRPC checks */
     enum registry_cause cause;
-    bool is_silent; /* the probe got no response from the machine */
-    /* For the log only */
     bool is_of_probe; /* the output begins as the prober's do */
+    /* For the log only */
     bool has_timed_out;
     bool has_status;      /* the result is an HTTP or a gRPC status */
     uint16_t http_status; /* or 0 */

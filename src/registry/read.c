@@ -33,6 +33,7 @@ bool registry_item_read(const struct omap_entry *row, struct registry_item *ret)
     ret->id = rest;
     ret->create_index = row->create_index;
     ret->modify_index = row->modify_index;
+    ret->stamp_ms = row->lock_index;
     return true;
 }
 
@@ -76,7 +77,8 @@ bool registry_row_may_end(const struct omap_entry *row)
 bool registry_row_is_legal(const struct omap_entry *row)
 {
     return row->key.size > 1 && (row->flags == 0 || registry_row_may_end(row)) &&
-           row->lock_index == 0 &&
+           (row->lock_index == 0 || *row->key.data == REGISTRY_ROW_SERVICE ||
+            *row->key.data == REGISTRY_ROW_CHECK) &&
            (index_is_legal(row) || item_is_legal(row) || maintenance_is_legal(row) ||
             registry_kept_row_is_legal(row) || acl_row_is_legal(row) ||
             secret_prefixes_row_is_legal(row));

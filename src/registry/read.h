@@ -26,6 +26,7 @@ struct registry_item {
     struct registry_record record;
     raft_index create_index;
     raft_index modify_index;
+    uint64_t stamp_ms; /* see life.h */
 };
 
 /* Returns false, leaving *ret untouched, if the item does not exist. The names need not be valid. */

@@ -34,6 +34,7 @@ static void row_put(struct registry *registry, raft_index index, const struct re
 
     row->create_index = old != NULL ? old->create_index : index;
     row->modify_index = index;
+    row->lock_index = old != NULL ? old->stamp_ms : 0;
     const bool is_legal = registry_item_read(row, &item);
     RK_ASSERT(is_legal);
     registry_tally_add(registry, &item, 1);
@@ -103,6 +104,7 @@ void registry_check_set(struct registry *registry, raft_index index,
     struct registry_key key;
     struct rk_buf record;
 
+    registry_stamp_result(registry, check, status, output);
     rk_buf_init(&record, REGISTRY_RECORD_SIZE_MAX);
     registry_set_status(&check->record, status, output, &record);
     registry_key_of(&key, REGISTRY_CHECK, check->node, check->id);
@@ -169,6 +171,7 @@ bool registry_register(struct registry *registry, raft_index index,
     while (registry_check_next(&rest, &id, &record)) {
         check_put(registry, index, registration, id, record);
     }
+    registry_stamp_registration(registry, registration->node, registration->service_id);
     return true;
 }
 

@@ -33,6 +33,8 @@ struct registry {
     raft_index acl_index; /* index of the last ACL change; 0 before ACL bootstrap */
     uint64_t wall_ms;     /* Unix time of the entry that is being applied; 0: unknown */
     uint64_t epoch_ms; /* wall_ms less cluster time, which downtime and steps of the clock change */
+    /* Cluster time of the entry, for the rules of life.h. It is 0 at the feature levels that lack them. */
+    uint64_t time_ms;
     /* Called when a check is stored as critical or is removed. It must not modify the registry. May be
      * NULL. */
     void (*on_check_lost)(void *owner, const struct registry_item *check);
@@ -120,8 +122,12 @@ bool registry_deregister(struct registry *registry, raft_index index, enum regis
 void registry_node_move(struct registry *registry, raft_index index, struct rk_bytes name,
                         struct rk_bytes address);
 
-/* Removes the node's instances that have no check, since nothing else would detect their failure. Used for
- * a failed host, or a member that was unreachable when it was removed. */
+/* Gives the node of a former member a host check that has been answered before. If the member was unreachable, the check is
+ * critical, and begins with its `peer_port`. Returns false if the node is not an implicit host, and so gets none. */
+bool registry_host_adopt(struct registry *registry, raft_index index, struct rk_bytes name,
+                         bool is_alive, uint16_t peer_port);
+
+/* Removes the node's instances that have no check, since nothing else would detect their failure. */
 void registry_unchecked_remove(struct registry *registry, raft_index index, struct rk_bytes node);
 
 /* Marks all services on the node as changed, because data that is listed with them has changed. */

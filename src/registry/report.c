@@ -111,6 +111,8 @@ static void check_apply(struct registry *registry, raft_index index,
         registry_check_set(registry, index, check, report->status, report->output);
     } else if (report->verb == REGISTRY_REPORT_OVER) {
         (void)registry_deregister(registry, index, REGISTRY_CHECK, check->node, check->id);
+    } else if (registry_check_is_of_host(check) && registry->time_ms != 0) {
+        registry_dead_remove(registry, index, check->node);
     } else if (registry_check_is_of_host(check)) {
         registry_unchecked_remove(registry, index, check->node);
     } else {

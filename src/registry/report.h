@@ -19,7 +19,7 @@ enum {
 /* These values are stored on disk. */
 enum registry_verb {
     REGISTRY_REPORT_STATUS = 1, /* sets the check's `status` and `output` */
-    REGISTRY_REPORT_REAP = 2,   /* removes the check's instance, or a host's unchecked instances */
+    REGISTRY_REPORT_REAP = 2,   /* removes the check's instance, or those of a dead host */
     REGISTRY_REPORT_DOUBT = 3,  /* records a suspected failure named `node`: checks/confirm.h */
     REGISTRY_REPORT_TRUST = 4,  /* withdraws that suspicion */
     REGISTRY_REPORT_OVER = 5,   /* ends expired maintenance; without `id`, `node` names a service */

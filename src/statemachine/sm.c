@@ -5,6 +5,7 @@
 
 #include "base/assert.h"
 #include "base/heap.h"
+#include "base/min.h"
 #include "statemachine/apps/incarnation.h"
 #include "statemachine/command_kind.h"
 #include "statemachine/levels.h"
@@ -161,6 +162,7 @@ static enum rk_status entry_begin(struct sm *sm, const struct sm_place *place,
     const struct sm_versions_state *clock = &sm->versions.state;
     sm->registry.wall_ms = clock->is_enabled ? sm_versions_wall_ms(clock, place->time_ms) : 0;
     sm->registry.epoch_ms = clock->wall_ms - clock->wall_set_ms;
+    sm->registry.time_ms = sm->feature_level >= SM_LIFE_LEVEL ? rk_max_u64(place->time_ms, 1) : 0;
     sm_apps_begin_entry(&sm->apps, place->index, place->time_ms, sm->feature_level);
     sm_apply_command(sm, place, &decoded, ret);
     return RK_OK;

@@ -70,7 +70,7 @@ static struct timed_check get_timed_check(struct check_expiry *expiry,
     if (is_new_term && check.timer->is_awaited) {
         check.timer->inherited_ms = check_silence_ms(&expiry->silence, item, term);
     }
-    if (is_new_term || is_changed || check.timer->is_spared) {
+    if (is_new_term || is_changed) {
         carry_failure(expiry, &check);
     }
     return check;
@@ -140,14 +140,6 @@ void check_expiry_filter(struct check_expiry *expiry, struct rk_bytes items, str
 
 /* --- applied entries --- */
 
-/* Whether the time to the removal of the check's instance is running. */
-static bool is_counting(const struct check_expiry *expiry, const struct registry_root *root,
-                        const struct registry_item *check)
-{
-    return check_is_failing(check) &&
-           !check_is_spared(root, check, expiry->context->options->is_reap_default);
-}
-
 /* The applied entry was a TTL update or a registration of this check. It restarts the timer even if it changed
  * no row, as when a restarted service repeats its registration, because it is acknowledged only now. */
 static void restart_applied(struct check_expiry *expiry, struct rk_bytes node, struct rk_bytes id,
@@ -163,7 +155,7 @@ static void restart_applied(struct check_expiry *expiry, struct rk_bytes node, s
     if (check_has_ttl(&item)) {
         check_silence_restarted(&expiry->silence, &root, &item);
     }
-    if (is_registration && is_counting(expiry, &root, &item)) {
+    if (is_registration && check_is_failing(&item)) {
         check_silence_failed(&expiry->silence, &root, &item, 0);
     }
     if (context_leads_in(expiry->context, expiry->silence.applied.term)) {
@@ -198,8 +190,7 @@ static bool is_loss_of_member(const struct check_expiry *expiry,
     return report->verb == REGISTRY_REPORT_DOUBT && sm_node_get(&root, report->node, &member);
 }
 
-/* Records the failures in an applied report. A check that only changes its output keeps its removal timer, unless
- * it was spared until then. */
+/* Records the failures in an applied report. A check that only changes its output keeps its removal timer. */
 static void reports_applied(struct check_expiry *expiry, struct rk_bytes items)
 {
     const struct registry_root root = sm_registry(expiry->context->sm);
@@ -209,8 +200,7 @@ static void reports_applied(struct check_expiry *expiry, struct rk_bytes items)
     while (registry_report_next(&items, &report)) {
         if (report.verb == REGISTRY_REPORT_STATUS &&
             registry_get(&root, REGISTRY_CHECK, report.node, report.id, &item) &&
-            item.modify_index == expiry->silence.applied.index &&
-            is_counting(expiry, &root, &item)) {
+            item.modify_index == expiry->silence.applied.index && check_is_failing(&item)) {
             check_silence_failed(&expiry->silence, &root, &item, report.modify_index);
         } else if (is_loss_of_member(expiry, &report)) {
             expiry->clock.resumed_ms = expiry->clock.now_ms; /* its clients must reconnect */

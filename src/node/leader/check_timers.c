@@ -7,6 +7,7 @@
 #include "base/min.h"
 #include "base/net/local_proxy.h"
 #include "base/time_units.h"
+#include "registry/mark.h"
 #include "registry/probed.h"
 #include "registry/report.h"
 
@@ -169,13 +170,6 @@ bool check_is_failing(const struct registry_item *check)
            !awaits_first_run && !registry_check_is_declined(&check->record);
 }
 
-bool check_is_spared(const struct registry_root *root, const struct registry_item *check,
-                     bool is_reap_default)
-{
-    return is_reap_default && duration_ms(check, REGISTRY_CHECK_DEREGISTER_AFTER) == 0 &&
-           registry_instance_has_cause(root, check, REGISTRY_CAUSE_STANDBY);
-}
-
 bool check_has_ttl(const struct registry_item *check)
 {
     return registry_number(&check->record, REGISTRY_CHECK_TTL) > 0;
@@ -259,14 +253,8 @@ void check_sync_cause(const struct timed_check *check, const struct registry_roo
     const struct removal_clock *clock = check_clock_of_removal(check->clock, check->item);
     struct check_timer *timer = check->timer;
 
-    /* A standby that restarts after a month gets the full time. */
-    if (timer->is_spared) {
-        restart_removal(check);
-    }
     timer->refused_ms += timer->is_refused ? clock->halted_ms - timer->halted_ms : 0;
     timer->halted_ms = clock->halted_ms;
-    timer->is_spared =
-        timer->is_failing && check_is_spared(root, check->item, check->is_reap_default);
     timer->is_refused =
         timer->is_failing && registry_instance_has_cause(root, check->item, REGISTRY_CAUSE_REFUSED);
 }
@@ -325,14 +313,23 @@ uint64_t check_ttl_left_ms(const struct timed_check *check)
     return silence_left_ms(check, ttl_ms(check->item));
 }
 
+static bool shows_dead_machine(const struct registry_item *check)
+{
+    return registry_check_is_of_host(check) || registry_check_is_mark(check, REGISTRY_MARK_DEAD) ||
+           registry_check_is_mark(check, REGISTRY_MARK_REPLACED);
+}
+
 uint64_t check_removal_after_ms(const struct timed_check *check)
 {
     const uint64_t own_ms = duration_ms(check->item, REGISTRY_CHECK_DEREGISTER_AFTER);
 
-    if (!check_is_failing(check->item) || check->timer->is_spared) {
+    if (!check_is_failing(check->item)) {
         return 0;
     }
-    return own_ms > 0 ? rk_max_u64(own_ms, CHECK_REMOVAL_MS_MIN) : check->reap_after_ms;
+    if (own_ms > 0) {
+        return rk_max_u64(own_ms, CHECK_REMOVAL_MS_MIN);
+    }
+    return !check->is_reap_default || shows_dead_machine(check->item) ? check->reap_after_ms : 0;
 }
 
 uint64_t check_removal_left_ms(const struct timed_check *check)

@@ -26,7 +26,6 @@ struct check_timer {
     bool is_reported; /* its expiry or removal is in the log */
     bool is_awaited;  /* its TTL runs, and `term` has no entry for it yet (check_silence.h) */
     bool is_carried;  /* it has been failing since before `term`, and will cause a removal */
-    bool is_spared;   /* see check_is_spared() */
     /* A port of its instance refuses connections, so no network fault is to blame. */
     bool is_refused;
     bool is_revived; /* for a critical serfHealth: a TTL update of its host has arrived */
@@ -87,16 +86,14 @@ struct timed_check {
     struct check_timer *timer;
     const struct check_clock *clock;
     uint32_t reap_after_ms; /* the default for DeregisterCriticalServiceAfter; 0: never */
-    bool is_reap_default;   /* no setting has chosen reap_after_ms */
+    bool
+        is_reap_default; /* no setting has chosen reap_after_ms, so it applies only to dead machines */
 };
 
 bool check_has_ttl(const struct registry_item *check);
 bool check_may_expire(const struct registry_item *check); /* it has a TTL and has not expired */
-/* Whether the check is critical in a way that leads to the removal of its instance. */
+/* Whether the check is critical in a way that can lead to the removal of its instance. */
 bool check_is_failing(const struct registry_item *check);
-/* Whether the default of reap-critical-after would apply to the check, and its instance is a running standby. */
-bool check_is_spared(const struct registry_root *root, const struct registry_item *check,
-                     bool is_reap_default);
 bool check_needs_timer(const struct registry_item *check);
 
 /* Brings the timer up to date. A TTL restarts with a change of the check, and with a new term; the caller

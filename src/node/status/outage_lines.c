@@ -28,7 +28,7 @@ static const char *cause_of(const struct registry_item *check, const struct regi
            : facts->cause == REGISTRY_CAUSE_REFUSED                    ? "refused"
            : facts->has_status                                         ? "status_code"
            : facts->has_timed_out                                      ? "timeout"
-           : facts->is_silent                                          ? "unreachable"
+           : facts->cause == REGISTRY_CAUSE_SILENT                     ? "unreachable"
                                                                        : "check_failed";
 }
 

@@ -12,6 +12,7 @@
 #include "registry/report.h"
 #include "statemachine/catalog.h"
 #include "statemachine/command_kind.h"
+#include "statemachine/levels.h"
 #include "statemachine/sm_internal.h"
 
 enum { SET_FIXED_SIZE = 24, CLEAR_FIXED_SIZE = 16 };
@@ -146,7 +147,12 @@ static void clear(struct sm *sm, const struct sm_place *place, const struct sm_c
     }
     sm_catalog_end_tied(sm, place, node->name);
     if (exists && node->is_gone && sm_tied_count(sm, node->name) == 0) {
-        if (found.id != 0) {
+        uint16_t port = 0;
+        (void)sm_node_host(&found, &port);
+        const bool is_adopted =
+            sm->feature_level >= SM_LIFE_LEVEL &&
+            registry_host_adopt(&sm->registry, place->index, node->name, found.id == 0, port);
+        if (!is_adopted && found.id != 0) {
             registry_unchecked_remove(&sm->registry, place->index, node->name);
         }
         registry_report_apply(

@@ -3,6 +3,8 @@
 #include "base/net/origin.h"
 #include "registry/check.h"
 #include "registry/endpoint.h"
+#include "registry/life.h"
+#include "registry/mark.h"
 #include "registry/probed.h"
 #include "registry/sidecar.h"
 #include "statemachine/access/authorize.h"
@@ -64,22 +66,7 @@ static bool is_registered_by(const struct registry_registration *it, struct rk_b
            (rk_bytes_compare(id, it->service_id) == 0 || rk_bytes_compare(id, it->sidecar.id) == 0);
 }
 
-/* Such an instance may be alive and share its port, as the services of one gRPC server do. If it is dead, its TTL will
- * expire, and the new process cannot make that check pass. */
-static bool has_unexpired_ttl(const struct registry_root *root, struct rk_bytes node,
-                              struct rk_bytes id)
-{
-    struct registry_walk walk;
-    struct registry_item check;
-
-    registry_walk_checks(&walk, root, node, id);
-    while (registry_walk_next(&walk, &check)) {
-        if (registry_check_has_unexpired_ttl(&check.record)) {
-            return true;
-        }
-    }
-    return false;
-}
+/* --- the exceptions below SM_LIFE_LEVEL, for the replay of stored logs --- */
 
 /* The address of a catalog node, which the registration may be about to create. */
 static struct rk_bytes node_address(const struct registry_root *root,
@@ -179,26 +166,57 @@ static bool is_other_role(const struct registry_root *root, const struct registr
 
 /* Whether the registration leaves this failed instance alone. */
 static bool is_spared(const struct sm *sm, const struct registry_registration *it,
-                      struct rk_bytes node, struct rk_bytes id)
+                      const struct registry_item *other)
 {
     const struct registry_root root = sm_registry(sm);
     const struct sm_rules rules = sm_rules_at(sm->feature_level);
 
-    return has_unexpired_ttl(&root, node, id)
+    return registry_life_of(&root, other).has_ttl
                ? rules.spares_unexpired_ttl
-               : rules.spares_other_roles && is_other_role(&root, it, node, id);
+               : rules.spares_other_roles && is_other_role(&root, it, other->node, other->id);
 }
 
-static bool instance_remove(struct sm *sm, raft_index index, const struct registry_registration *it,
-                            bool is_for_sidecar, struct rk_bytes node, struct rk_bytes id)
+/* --- displacement --- */
+
+/* The instance may be running after all, so it keeps its registration. Returns false if it has the mark already. */
+static bool instance_mark(struct sm *sm, raft_index index, const struct registry_item *instance)
+{
+    const struct registry_root root = sm_registry(sm);
+    struct registry_fault fault;
+    struct rk_buf checks;
+
+    rk_buf_init(&checks, REGISTRY_MARKS_SIZE_MAX);
+    registry_mark_put(&checks, &root, instance, REGISTRY_MARK_REPLACED, REGISTRY_BYTES(""));
+    const struct registry_registration mark = {.node = instance->node,
+                                               .checks = rk_buf_bytes(&checks)};
+    const bool is_marked =
+        checks.size > 0 && registry_register(&sm->registry, index, &mark, &fault);
+    rk_buf_done(&checks);
+    return is_marked;
+}
+
+static bool instance_displace(struct sm *sm, raft_index index,
+                              const struct registry_registration *it, bool is_for_sidecar,
+                              struct rk_bytes node, struct rk_bytes id)
 {
     const struct registry_root root = sm_registry(sm);
     const struct registry_registration own = is_for_sidecar ? registry_sidecar_of(it) : *it;
+    struct registry_item other;
     struct registry_item sidecar;
 
-    if (is_registered_by(it, node, id) || is_spared(sm, &own, node, id) ||
-        !is_authorized(sm, sm->caller, node, id)) {
+    if (is_registered_by(it, node, id) ||
+        !registry_get(&root, REGISTRY_SERVICE, node, id, &other)) {
         return false;
+    }
+    const enum registry_fate fate = sm->feature_level >= SM_LIFE_LEVEL
+                                        ? registry_fate_of(&root, &other, sm->registry.time_ms)
+                                    : is_spared(sm, &own, &other) ? REGISTRY_STAYS
+                                                                  : REGISTRY_GONE;
+    if (fate == REGISTRY_STAYS || !is_authorized(sm, sm->caller, node, id)) {
+        return false;
+    }
+    if (fate == REGISTRY_DOUBTFUL) {
+        return instance_mark(sm, index, &other);
     }
     const bool has_sidecar =
         registry_sidecar_find(&root, node, id, &sidecar) && !is_registered_by(it, node, sidecar.id);
@@ -247,13 +265,17 @@ void sm_displace(struct sm *sm, raft_index index, const struct registry_registra
         return;
     }
     rk_buf_init(&found, FOUND_SIZE_MAX);
-    registry_endpoint_find_failed(&root, index, &instance,
-                                  sm_rules_at(sm->feature_level).ignores_declined, &found);
+    registry_endpoint_find(&root, index, &instance,
+                           sm->feature_level >= SM_LIFE_LEVEL ? REGISTRY_ENDPOINT_ALL
+                           : sm_rules_at(sm->feature_level).ignores_declined
+                               ? REGISTRY_ENDPOINT_FAILED
+                               : REGISTRY_ENDPOINT_FAILED_OR_DECLINED,
+                           &found);
     struct rk_bytes rest = rk_buf_bytes(&found);
     sm->apps.is_removing_failed = true;
     while (registry_part_take(&rest, &node) && registry_part_take(&rest, &id)) {
-        if (instance_remove(sm, index, it, rk_bytes_compare(new_id, it->service_id) != 0, node,
-                            id)) {
+        if (instance_displace(sm, index, it, rk_bytes_compare(new_id, it->service_id) != 0, node,
+                              id)) {
             is_host_reused = is_host_reused || rk_bytes_compare(node, it->node) == 0;
             rk_buf_append(ret_displaced, node.data, node.size);
             rk_buf_append_byte(ret_displaced, 0);

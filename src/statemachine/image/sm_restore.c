@@ -333,6 +333,7 @@ void sm_restore_adapt(const struct sm_image_restore *restore, uint8_t type,
         entry->flags = translate(restore, entry->flags);
         break;
     case SM_IMAGE_REGISTRY:
+        entry->lock_index = 0; /* a time on the backup's clock (registry/life.h) */
         if (entry->flags > 0 && registry_row_may_end(entry)) {
             entry->flags = translate(restore, entry->flags);
         }

@@ -79,6 +79,7 @@ put_as "$ROOT" 1 agent/check/fail/service:orders
 put_as "$ROOT" 2 agent/service/register '{"Name": "sibling", "Port": 80}'
 field_is catalog/service/orders length 1 || fail "displaced before its TTL expired"
 put_as "$ROOT" 1 agent/service/register '{"Name": "orders", "Port": 80, "Check": {"TTL": "100ms"}}'
+put_as "$ROOT" 1 agent/check/pass/service:orders
 wait_for 20 "the expiry of the TTL" field_is health/checks/orders '.[0].Output[:11]' 'TTL expired'
 token_for 'service "billing" { policy = "write" }'
 put_as "$TOKEN" 2 agent/service/register '{"Name": "billing", "Port": 80}'

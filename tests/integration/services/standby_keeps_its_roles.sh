@@ -38,14 +38,9 @@ TARGET=http://127.0.0.1:$OPEN
 FOLLOWER=$((LEADER % 3 + 1))
 OTHER=$((FOLLOWER % 3 + 1))
 
-note "a successor that warms up displaces its predecessor"
 http PUT "$TARGET/primary/503"
-role_register "$FOLLOWER" old primary
-wait_for 20 "the standby's answer" answers_503 old
-SAID=$(role_register "$FOLLOWER" primary primary)
-[[ $SAID == *'displaced the failed instance "old"'* ]] || fail "the command said: $SAID"
-wait_for 20 "the successor's answer" answers_503 primary
-listed_is '' primary || fail "the predecessor has stayed"
+role_register "$FOLLOWER" primary primary
+wait_for 20 "the standby's answer" answers_503 primary
 
 note "another role displaces nothing"
 node_stop "$OTHER"
@@ -53,9 +48,10 @@ role_register "$FOLLOWER" replica replica
 listed_is '' 'primary replica' || fail "the standby was displaced"
 node_start "$OTHER"
 cluster_wait
-role_register "$FOLLOWER" reader reader
+role_register "$FOLLOWER" twin primary
+listed_is '' 'primary replica twin' || fail "an instance with the same check has displaced the standby"
 http PUT "$TARGET/primary/200"
-wait_for 20 "the promoted standby" listed_is '?passing&tag=primary' primary
+wait_for 20 "the promoted standby" listed_is '?passing&tag=primary' 'primary twin'
 
 note "the doctor reports a suspension"
 doctor_says suspended && fail "nothing is suspended yet: $(cat "$WORK/doctor")"

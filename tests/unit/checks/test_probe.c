@@ -28,12 +28,13 @@ static void expect_output_to_tell(const struct outcome *got)
     const struct registry_output read = registry_output_read(rk_bytes_of(got->output));
     const bool is_standby =
         strstr(got->output, "/503: ") != NULL || strstr(got->output, "/down: ") != NULL;
+    const bool is_silent = got->connection == PROBE_SILENT || got->connection == PROBE_NOT_TRIED;
     const enum registry_cause cause = got->connection == PROBE_REFUSED ? REGISTRY_CAUSE_REFUSED
                                       : is_standby                     ? REGISTRY_CAUSE_STANDBY
+                                      : is_silent                      ? REGISTRY_CAUSE_SILENT
                                                                        : REGISTRY_CAUSE_OTHER;
-    const bool is_silent = got->connection == PROBE_SILENT || got->connection == PROBE_NOT_TRIED;
 
-    ck_assert_msg(read.cause == cause && read.is_silent == is_silent, "%.500s", got->output);
+    ck_assert_msg(read.cause == cause, "%.500s", got->output);
 }
 
 static void expect(const struct row *rows, int count)

@@ -28,13 +28,13 @@ static const struct {
     {.output = "gRPC check h:80: serving status: UNKNOWN"},
     {TCP "connection refused (dialed 10.0.0.1:80)", .facts = {.cause = REGISTRY_CAUSE_REFUSED}},
     {.output = HTTP "500 Error Output: db: connection refused, no route to host: 503"},
-    {TCP "timeout: the connection was not accepted", .facts = {.is_silent = true}},
-    {TCP "cannot resolve h", .facts = {.is_silent = true}},
-    {TCP "timeout: cannot resolve h", .facts = {.is_silent = true}},
-    {TCP "no route to host", .facts = {.is_silent = true}},
-    {TCP "network is unreachable", .facts = {.is_silent = true}},
-    {TCP "connection timed out", .facts = {.is_silent = true}},
-    {TCP "host is down", .facts = {.is_silent = true}},
+    {TCP "timeout: the connection was not accepted", .facts = {.cause = REGISTRY_CAUSE_SILENT}},
+    {TCP "cannot resolve h", .facts = {.cause = REGISTRY_CAUSE_SILENT}},
+    {TCP "timeout: cannot resolve h", .facts = {.cause = REGISTRY_CAUSE_SILENT}},
+    {TCP "no route to host", .facts = {.cause = REGISTRY_CAUSE_SILENT}},
+    {TCP "network is unreachable", .facts = {.cause = REGISTRY_CAUSE_SILENT}},
+    {TCP "connection timed out", .facts = {.cause = REGISTRY_CAUSE_SILENT}},
+    {TCP "host is down", .facts = {.cause = REGISTRY_CAUSE_SILENT}},
     {.output = TCP "connection reset by peer"},
     {"This check is not run: forbidden", .kind = REGISTRY_OUTPUT_NOT_RUN},
     {.output = "Note: This check is not run: forbidden"},
@@ -61,7 +61,6 @@ START_TEST(stored_outputs_keep_their_meaning)
 
     ck_assert_int_eq(registry_output_kind(output), rows[_i].kind);
     ck_assert_int_eq(got.cause, wanted->cause);
-    ck_assert_int_eq(got.is_silent, wanted->is_silent);
     ck_assert_int_eq(got.mentions_expiry, wanted->mentions_expiry);
     ck_assert_int_eq(got.has_answered, wanted->has_answered);
     ck_assert_int_eq(got.has_listened, wanted->has_listened);

@@ -5,9 +5,11 @@
 #include <stdlib.h>
 
 #include "base/heap.h"
+#include "registry/check.h"
 #include "registry/report.h"
 #include "statemachine/image/image.h"
 #include "statemachine/image/restore.h"
+#include "statemachine/sm_internal.h"
 #include "statemachine/watch/watch.h"
 #include "support/registrations.h"
 #include "support/run.h"
@@ -525,7 +527,7 @@ START_TEST(services_of_a_member_stand_where_it_is)
 }
 END_TEST
 
-/* Removing a healthy member (whose ID is cleared first) keeps all of its services. Removing an unreachable
+/* Below level 15, removing a healthy member (whose ID is cleared first) keeps all of its services. Removing an unreachable
  * one keeps only the services that have a check. */
 START_TEST(services_outlive_a_member_as_they_were)
 {
@@ -545,6 +547,47 @@ START_TEST(services_outlive_a_member_as_they_were)
     ck_assert_int_eq(
         registry_get(&root.registry, REGISTRY_SERVICE, bytes_of("n1"), bytes_of("b"), &found),
         _i == 0);
+}
+END_TEST
+
+START_TEST(machine_of_a_removed_member_becomes_a_host_that_has_answered)
+{
+    const struct sm_command gone = {.type = SM_COMMAND_NODE_CLEAR,
+                                    .node = {.term = 1, .name = bytes_of("n1"), .is_gone = true}};
+    struct registry_item found;
+
+    sm->feature_level = 15;
+    member_set(sm, ++last_index, "10.0.0.1:8300", SM_CHECK_PASSING, 7);
+    put_unchecked();
+    member_set(sm, ++last_index, "10.0.0.1:8300", SM_CHECK_CRITICAL, _i == 0 ? 0 : 7);
+    (void)sm_do(sm, ++last_index, &gone);
+    const struct sm_root root = sm_publish(sm);
+    ck_assert(
+        registry_get(&root.registry, REGISTRY_SERVICE, bytes_of("n1"), bytes_of("b"), &found));
+    const uint64_t port = registry_number(&found.record, REGISTRY_SERVICE_PORT);
+    ck_assert(port != 0 && registry_host_check_get(&root.registry, bytes_of("n1"), &found));
+    ck_assert_int_eq(registry_check_status(&found), _i == 0 ? REGISTRY_PASSING : REGISTRY_CRITICAL);
+    ck_assert_uint_eq(registry_output_read(registry_check_output(&found.record)).port,
+                      _i == 0 ? port : 8300);
+}
+END_TEST
+
+START_TEST(restore_accepts_stamps_and_drops_them)
+{
+    struct registry_item found;
+    raft_index index = 0;
+
+    sm->feature_level = 15;
+    (void)put("n1", "a", "web");
+    const struct sm_root root = sm_publish(sm);
+    ck_assert(
+        registry_get(&root.registry, REGISTRY_SERVICE, bytes_of("n1"), bytes_of("a"), &found));
+    ck_assert_uint_gt(found.stamp_ms, 1);
+    struct sm *to = restore_into(sm_new(), &index);
+    const struct registry_root restored = sm_publish(to).registry;
+    ck_assert(registry_get(&restored, REGISTRY_SERVICE, bytes_of("n1"), bytes_of("a"), &found));
+    ck_assert_uint_eq(found.stamp_ms, 0);
+    sm_free(to);
 }
 END_TEST
 
@@ -640,6 +683,8 @@ TEST_SUITE(sm_registry)
     tcase_add_test(tcase, restore_brings_services_back_and_no_index_falls);
     tcase_add_test(tcase, services_of_a_member_stand_where_it_is);
     tcase_add_loop_test(tcase, services_outlive_a_member_as_they_were, 0, 2);
+    tcase_add_loop_test(tcase, machine_of_a_removed_member_becomes_a_host_that_has_answered, 0, 2);
+    tcase_add_test(tcase, restore_accepts_stamps_and_drops_them);
     tcase_add_loop_test(tcase, restored_services_stand_where_the_member_was_or_is, 0, 2);
     tcase_add_test(tcase, report_maintenance_and_tied_session_are_encoded_as_in_version_1);
     tcase_add_test(tcase, restored_maintenance_lasts_for_what_was_left_of_it);

@@ -1,8 +1,10 @@
-/* A new instance displaces the failed instances at its address and port. */
+/* A new instance displaces the dead instances at its address and port. */
 #include <stdio.h>
 #include <string.h>
 
+#include "base/net/local_proxy.h"
 #include "registry/check.h"
+#include "registry/life.h"
 #include "registry/report.h"
 #include "statemachine/command/displace.h"
 #include "support/run.h"
@@ -50,8 +52,8 @@ static bool is_listed(const char *name_and_query)
     return strcmp(get(target)->body, "[]") != 0;
 }
 
-/* Applies the report that a check runner sends for a failed check. */
-static void report_failure(const char *id, const char *output)
+/* Applies the report that a check runner sends for a check. */
+static void report(const char *id, enum registry_status status, const char *output)
 {
     const struct registry_root root = sm_view(harness.sm).registry;
     struct registry_item check;
@@ -63,17 +65,23 @@ static void report_failure(const char *id, const char *output)
                                                           .node = check.node,
                                                           .id = check.id,
                                                           .modify_index = check.modify_index,
-                                                          .status = REGISTRY_CRITICAL,
+                                                          .status = status,
                                                           .output = bytes_of(output)});
     const struct sm_command command = {.type = SM_COMMAND_CHECK_REPORT,
                                        .reports = rk_buf_bytes(&items)};
-    ck_assert(sm_do(harness.sm, ++harness.index, &command).accepted);
+    const struct sm_place place = {.term = 1, .index = ++harness.index, .time_ms = harness.time_ms};
+    ck_assert(sm_do_at(harness.sm, &place, &command).accepted);
     rk_buf_done(&items);
+}
+
+static void report_failure(const char *id, const char *output)
+{
+    report(id, REGISTRY_CRITICAL, output);
 }
 
 static void report_critical(const char *id)
 {
-    report_failure(id, "timeout");
+    report_failure(id, "TCP connect localhost:80: no route to host");
 }
 
 static void setup(void)
@@ -128,9 +136,7 @@ END_TEST
 
 START_TEST(catalog_registration_displaces_too)
 {
-    put_ok("/v1/catalog/register", "{\"Node\":\"a\",\"Address\":\"10.0.0.1\",\"Service\":{"
-                                   "\"Service\":\"old\",\"Port\":80},\"Check\":{\"Name\":\"c\","
-                                   "\"ServiceID\":\"old\",\"Status\":\"critical\"}}");
+    add_failed("old", 80, TTL ",\"Address\":\"10.0.0.1\"");
     put_ok("/v1/catalog/register", "{\"Node\":\"b\",\"Address\":\"10.0.0.1\",\"Service\":{"
                                    "\"Service\":\"new\",\"Port\":80}}");
     ck_assert(!is_listed("old"));
@@ -161,6 +167,7 @@ START_TEST(instances_that_have_not_failed_stay)
     add("unprobed", 80, TCP);
     add("starting", 80, ",\"Check\":{\"TTL\":\"1h\"}");
     put_ok("/v1/agent/maintenance?enable=true&reason=r", "");
+    harness.time_ms += 2 * REGISTRY_RECENT_MS;
     add("new", 80, "");
     ck_assert(is_listed("healthy") && is_listed("warning") && is_listed("resting"));
     ck_assert(is_listed("unprobed") && is_listed("starting"));
@@ -209,7 +216,7 @@ START_TEST(displacement_ends_sessions_and_removes_the_sidecar)
 {
     add("old", 80,
         ",\"Connect\":{\"SidecarService\":{\"Port\":21000}},\"Checks\":["
-        "{\"TCP\":\"localhost:80\",\"Interval\":\"1s\",\"Status\":\"passing\"},"
+        "{\"AliasService\":\"other\",\"Status\":\"passing\"},"
         "{\"TTL\":\"1h\",\"Status\":\"passing\"}]");
     put_ok("/v1/session/create", "{\"ServiceChecks\":[{\"ID\":\"service:old:1\"}]}");
     put_ok("/v1/agent/check/fail/service:old:2" EXPIRED, "");
@@ -233,11 +240,127 @@ START_TEST(index_follows_a_node_and_is_emptied)
 }
 END_TEST
 
-/* --- roles of one server --- */
+/* --- evidence --- */
 
 #define CHECK(kind, target) ",\"Check\":{\"" kind "\":\"" target "\",\"Interval\":\"1s\"}"
 #define HTTP(target)        CHECK("HTTP", target)
 #define STANDBY             "HTTP GET http://localhost/: 503 Service Unavailable Output: "
+#define OK                  "HTTP GET http://localhost/: 200 OK Output: "
+#define REFUSED             "HTTP GET http://localhost/: connection refused"
+
+static void add_running(const char *name, const char *check)
+{
+    add(name, 80, HTTP("/h"));
+    report(check, REGISTRY_PASSING, OK);
+}
+
+static const struct {
+    const char *output;
+    bool is_gone;
+} results[] = {
+    {REFUSED, true},
+    {"HTTP GET /h: " REGISTRY_NOT_ACCEPTED_TEXT, true},
+    {STANDBY, false},
+    {"HTTP GET /h: 500 Internal Server Error Output: db: connection refused", false},
+    {"HTTP GET /h: 404 Not Found Output: no route to host", false},
+    {"HTTP GET /h: timeout: no response", false},
+    {"gRPC check localhost:80: rpc error: code = Unknown", false},
+    {"HTTP GET", false},
+};
+
+START_TEST(program_that_answers_with_any_status_is_not_gone)
+{
+    add_running("old", "service:old");
+    report_failure("service:old", results[_i].output);
+    add("new", 80, HTTP("/h"));
+    ck_assert(is_listed("old") != results[_i].is_gone);
+}
+END_TEST
+
+START_TEST(one_answer_outweighs_the_failure_of_another_check)
+{
+    add("old", 80,
+        ",\"Checks\":[{\"HTTP\":\"/"
+        "a\",\"Interval\":\"1s\"},{\"TCP\":\"localhost:1\",\"Interval\":\"1s\"}]");
+    report_failure("service:old:1", STANDBY);
+    report_failure("service:old:2", REFUSED);
+    harness.time_ms += 2 * REGISTRY_RECENT_MS;
+    add("new", 80, "");
+    ck_assert(is_listed("old"));
+}
+END_TEST
+
+START_TEST(instance_that_has_just_registered_is_not_gone)
+{
+    harness.time_ms = 1000;
+    if (_i == 0) {
+        add("old", 80, HTTP("/h"));
+    } else if (_i == 1) {
+        add("old", 80, ",\"Check\":{\"HTTP\":\"/h\",\"Interval\":\"1s\",\"Status\":\"passing\"}");
+    } else {
+        add_running("old", "service:old");
+    }
+    if (_i == 3) { /* it restarts before its check has failed */
+        add("old", 80, HTTP("/h"));
+    }
+    report_failure("service:old", REFUSED);
+    if (_i == 2) { /* it restarts, and that changes no index */
+        char before[32];
+        ck_assert(is_listed("old"));
+        (void)snprintf(before, sizeof(before), "%s", header("X-Consul-Index"));
+        add("old", 80, HTTP("/h"));
+        ck_assert(is_listed("old"));
+        ck_assert_str_eq(header("X-Consul-Index"), before);
+    }
+    harness.time_ms += _i == 3 ? REGISTRY_RESTART_MS - 1 : REGISTRY_RECENT_MS - 1;
+    add("new", 80, "");
+    ck_assert(is_listed("old"));
+    harness.time_ms++;
+    add("newer", 80, "");
+    ck_assert(!is_listed("old"));
+}
+END_TEST
+
+START_TEST(dead_host_says_nothing_about_an_instance_elsewhere)
+{
+    add("old", 80, ",\"Address\":\"192.0.2.9\"");
+    report_critical(REGISTRY_HOST_CHECK);
+    add("new", 80, ",\"Address\":\"192.0.2.9\"");
+    ck_assert(is_listed("old"));
+}
+END_TEST
+
+enum { SOON, NOT_YET_NOTICED, LATE, REGISTERED_AGAIN, WITH_PROXY, RETURNS_COUNT };
+
+START_TEST(dead_instance_leaves_lookups_if_its_address_has_just_returned)
+{
+    harness.time_ms = 1000;
+    add_running("old", "service:old");
+    report_critical("service:old");
+    report_critical(REGISTRY_HOST_CHECK);
+    if (_i == REGISTERED_AGAIN) {
+        add("old", 80, HTTP("/h"));
+    }
+    harness.time_ms += 3 * REGISTRY_RECENT_MS;
+    report("service:old", REGISTRY_PASSING, OK);
+    if (_i != NOT_YET_NOTICED) {
+        report(REGISTRY_HOST_CHECK, REGISTRY_PASSING, "");
+    }
+    if (_i == WITH_PROXY) {
+        put_ok("/v1/agent/check/register",
+               "{\"Name\":\"" PROXY_CHECK "\",\"TTL\":\"1h\",\"Status\":\"passing\"}");
+    }
+    harness.time_ms += _i == LATE ? REGISTRY_RECENT_MS : REGISTRY_RECENT_MS - 1;
+    add("new", 80, "");
+    report(REGISTRY_HOST_CHECK, REGISTRY_PASSING, "");
+    ck_assert(is_listed("old") && is_listed("new?passing"));
+    ck_assert(is_listed("old?passing") == (_i >= LATE));
+    add("old", 80, HTTP("/h"));
+    ck_assert(is_listed("old?passing") && is_listed("new?passing"));
+}
+END_TEST
+
+/* --- roles of one server, below feature level 15 --- */
 
 static const struct {
     const char *old_fields;
@@ -262,6 +385,7 @@ static const struct {
 
 START_TEST(standby_is_displaced_only_by_a_successor_with_its_target)
 {
+    harness_set_level(14);
     add("old", 80, targets[_i].old_fields);
     report_failure("service:old", STANDBY);
     add("new", 80, targets[_i].fields);
@@ -271,6 +395,7 @@ END_TEST
 
 START_TEST(successor_without_a_probe_is_known_by_its_name_and_tags)
 {
+    harness_set_level(14);
     add("old", 80, HTTP("/h") ",\"Tags\":[\"a\"]");
     report_failure("service:old", STANDBY);
     add("old", 80,
@@ -300,6 +425,7 @@ END_TEST
 
 START_TEST(successor_displaces_its_own_role_and_the_response_names_it)
 {
+    harness_set_level(14);
     add("a;1", 80, HTTP("/a"));
     add("b", 80, HTTP("/b"));
     report_failure("service:a;1", STANDBY);
@@ -343,6 +469,13 @@ TEST_SUITE(api_displace)
     tcase_add_test(tcase, dead_host_stays_critical_until_its_last_instance_is_displaced);
     tcase_add_test(tcase, displacement_ends_sessions_and_removes_the_sidecar);
     tcase_add_test(tcase, index_follows_a_node_and_is_emptied);
+    tcase_add_loop_test(tcase, program_that_answers_with_any_status_is_not_gone, 0,
+                        sizeof(results) / sizeof(results[0]));
+    tcase_add_test(tcase, one_answer_outweighs_the_failure_of_another_check);
+    tcase_add_loop_test(tcase, instance_that_has_just_registered_is_not_gone, 0, 4);
+    tcase_add_test(tcase, dead_host_says_nothing_about_an_instance_elsewhere);
+    tcase_add_loop_test(tcase, dead_instance_leaves_lookups_if_its_address_has_just_returned, 0,
+                        RETURNS_COUNT);
     tcase_add_loop_test(tcase, standby_is_displaced_only_by_a_successor_with_its_target, 0,
                         sizeof(targets) / sizeof(targets[0]));
     tcase_add_loop_test(tcase, successor_without_a_probe_is_known_by_its_name_and_tags, 0, 2);

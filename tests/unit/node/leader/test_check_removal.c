@@ -1,4 +1,5 @@
 /* Instances that have been critical for long are removed, unless a network fault is likely. */
+#include "base/net/local_proxy.h"
 #include "support/run.h"
 #include "unit/node/leader/expiry_fixture.h"
 
@@ -503,7 +504,7 @@ START_TEST(short_terms_remove_a_large_deployment)
 }
 END_TEST
 
-/* --- standbys and closed ports --- */
+/* --- the default, and closed ports --- */
 
 #define STANDBY "HTTP GET http://localhost:8008/primary: 503 Service Unavailable Output: "
 #define REFUSED "HTTP GET http://localhost:8008/primary: connection refused"
@@ -515,44 +516,36 @@ static void reap_default_set(uint32_t ms)
     options.is_reap_default = true;
 }
 
-START_TEST(default_of_72_hours_keeps_a_standby_and_removes_a_crashed_instance)
-{
-    reap_default_set(72 * 60 * MINUTE_MS);
-    enroll("a", PROBED);
-    enroll("b", PROBED);
-    check_report("a", REGISTRY_CRITICAL, REFUSED);
-    check_report("b", REGISTRY_CRITICAL, STANDBY);
-    a_is_removed_after(72 * 60 * MINUTE_MS);
-    pass_ms(5 * MINUTE_MS);
-    ck_assert(shows("\"ID\":\"b\""));
-}
-END_TEST
-
-static const struct {
-    const char *output;
-    bool is_spared;
-} answers[] = {
-    {STANDBY, true},
-    {"HTTP GET /primary: 503 Output: ", true},
-    {"gRPC check localhost:1/db: serving status: NOT_SERVING", true},
-    {"gRPC check localhost:1/db: serving status: SERVICE_UNKNOWN", false},
-    {"gRPC check localhost:1: rpc error: code = Unknown desc = x: serving status: NOT_SERVING",
-     false},
-    {"HTTP GET http://localhost:503/503: 502 Bad Gateway Output: upstream: 503", false},
-    {SILENT, false},
-};
-
-START_TEST(only_the_status_of_the_answer_spares_an_instance)
+START_TEST(default_counts_from_the_death_of_the_machine)
 {
     reap_default_set(MINUTE_MS);
-    enroll("a", PROBED);
-    check_report("a", REGISTRY_CRITICAL, answers[_i].output);
-    pass_ms(3 * MINUTE_MS);
-    ck_assert(shows("\"ID\":\"a\"") == answers[_i].is_spared);
+    ck_assert(rk_ip_parse("192.0.2.1", 9, harness.peer));
+    enroll("a", _i == 0 ? PROBED : "\"TTL\":\"10s\"");
+    enroll("answering", PROBED);
+    enroll("patient", PROBED ",\"DeregisterCriticalServiceAfter\":\"200h\"");
+    check_report("a", REGISTRY_CRITICAL, REFUSED);
+    check_report("answering", REGISTRY_CRITICAL, STANDBY);
+    check_report("patient", REGISTRY_CRITICAL, REFUSED);
+    pass_ms(5 * MINUTE_MS);
+    check_report("serfHealth", REGISTRY_CRITICAL, "");
+    a_is_removed_after(MINUTE_MS);
+    ck_assert_uint_eq(instances_count(), 2);
 }
 END_TEST
 
-START_TEST(time_that_somebody_has_set_removes_a_standby)
+START_TEST(default_removes_an_instance_with_the_mark_of_a_dead_machine)
+{
+    reap_default_set(MINUTE_MS);
+    enroll("a", _i == 0 ? PASSING : PROBED);
+    expect("PUT", "/v1/agent/check/register?node=h",
+           _i == 0 ? "{\"Name\":\"" PROXY_DEAD_CHECK "a\",\"ServiceID\":\"a\"," FAILING "}"
+                   : "{\"Name\":\"" PROXY_REPLACED_CHECK "a\",\"ServiceID\":\"a\"," FAILING "}",
+           200, "");
+    a_is_removed_after(MINUTE_MS);
+}
+END_TEST
+
+START_TEST(time_that_somebody_has_set_applies_on_a_live_machine)
 {
     reap_default_set(2 * MINUTE_MS);
     options.is_reap_default = _i == 0;
@@ -561,41 +554,6 @@ START_TEST(time_that_somebody_has_set_removes_a_standby)
     pass_ms(MINUTE_MS);
     check_report("a", REGISTRY_CRITICAL, STANDBY);
     a_is_removed_after(MINUTE_MS);
-}
-END_TEST
-
-START_TEST(standby_that_stops_gets_the_whole_time_also_from_later_leaders)
-{
-    reap_default_set(MINUTE_MS);
-    instances_set("db", "cut", 0, 1, SILENT); /* so that the leaders log their clocks */
-    enroll("a", PROBED);
-    check_report("a", REGISTRY_CRITICAL, REFUSED);
-    check_report("a", REGISTRY_CRITICAL, STANDBY);
-    if (_i == 2) {
-        note_registration("a");
-    }
-    pass_terms(10, 10000);
-    check_report("a", REGISTRY_CRITICAL, REFUSED);
-    if (_i == 0) {
-        a_is_removed_after(MINUTE_MS);
-    } else {
-        a_is_removed_after_a_minute_of_terms();
-    }
-}
-END_TEST
-
-START_TEST(standby_is_not_removed_for_its_other_check)
-{
-    reap_default_set(2 * MINUTE_MS);
-    expect("PUT", "/v1/agent/service/register?node=h",
-           "{\"Name\":\"web\",\"ID\":\"a\",\"Checks\":[{\"CheckID\":\"x\"," PROBED
-           "},{\"CheckID\":\"y\"," PROBED "}]}",
-           200, "");
-    check_report(_i == 0 ? "x" : "y", REGISTRY_CRITICAL, REFUSED);
-    check_report(_i == 0 ? "y" : "x", REGISTRY_CRITICAL, STANDBY);
-    pass_ms(10 * MINUTE_MS);
-    check_report(_i == 0 ? "y" : "x", REGISTRY_CRITICAL, REFUSED);
-    a_is_removed_after(2 * MINUTE_MS);
 }
 END_TEST
 
@@ -658,12 +616,8 @@ TEST_SUITE(check_removal)
     tcase_add_test(tcase, halted_time_does_not_count_for_later_leaders);
     tcase_add_loop_test(tcase, new_leaders_continue_a_halt_unless_it_has_ended, 0, 2);
     tcase_add_test(tcase, short_terms_remove_a_large_deployment);
-    tcase_add_test(tcase, default_of_72_hours_keeps_a_standby_and_removes_a_crashed_instance);
-    tcase_add_loop_test(tcase, only_the_status_of_the_answer_spares_an_instance, 0,
-                        sizeof(answers) / sizeof(answers[0]));
-    tcase_add_loop_test(tcase, time_that_somebody_has_set_removes_a_standby, 0, 2);
-    tcase_add_loop_test(tcase, standby_that_stops_gets_the_whole_time_also_from_later_leaders, 0,
-                        3);
-    tcase_add_loop_test(tcase, standby_is_not_removed_for_its_other_check, 0, 2);
+    tcase_add_loop_test(tcase, default_counts_from_the_death_of_the_machine, 0, 2);
+    tcase_add_loop_test(tcase, default_removes_an_instance_with_the_mark_of_a_dead_machine, 0, 2);
+    tcase_add_loop_test(tcase, time_that_somebody_has_set_applies_on_a_live_machine, 0, 2);
     tcase_add_loop_test(tcase, halt_does_not_cover_an_instance_whose_port_refuses, 0, 2);
 }
