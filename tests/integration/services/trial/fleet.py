@@ -81,19 +81,25 @@ class Fleet(Model):
         program.starts_at_boot = True
         if program.is_wrapped:
             self.listen(program, [self.raftkv, "service", "run", *self.flags(first).split(), "--"])
+        elif program.kind == "site":  # gets both names before it listens, the second after a refusal
+            self.register(first)
+            wait_for(f"the refusal of {first}", lambda: self.has_output(first, "refused"), every_s=0.3)
+            self.register(*others)
+            self.listen(program)
         elif others:  # a database gets its second role after the first one's check has run
             self.listen(program)
             server = f"{program.machine.address}:{program.port}"
             wait_for(f"{first} to listen", lambda: try_request(server, "GET", "/").status == 200)
             self.register(first)
-            wait_for(f"a response to the check of {first}", lambda: self.has_response(first), every_s=0.3)
+            wait_for(f"a response to the check of {first}", lambda: self.has_output(first, " (200|503) "),
+                     every_s=0.3)
             self.register(*others)
         else:
             self.register(first)
             self.listen(program)
 
-    def has_response(self, instance):
-        return any(check["ServiceID"] == instance.id and re.search(" (200|503) ", check["Output"])
+    def has_output(self, instance, pattern):
+        return any(check["ServiceID"] == instance.id and re.search(pattern, check["Output"])
                    for each in self.cluster.nodes[0].json(f"/v1/health/service/{instance.service}") or []
                    for check in each["Checks"] if each["Node"]["Address"] == instance.addresses[-1])
 
@@ -222,7 +228,7 @@ class Fleet(Model):
         """A machine with another name gets the address, and runs the `same` services or `other` ones on the
         ports of the old machine. That loses its power first, if it still has any."""
         old = self.machines[label]
-        buried = self.buriable(old, proxy != "plain")
+        buried = self.buriable(old, proxy != "plain", takes_ports=True)
         if old.is_on:
             self.play("halt", label)
         self.change(old)

@@ -4,7 +4,8 @@ import itertools
 
 from network import Machine
 
-SERVICES = {"web": ["web"], "api": ["api"], "database": ["primary", "replica"]}
+SERVICES = {"web": ["web"], "api": ["api"], "database": ["primary", "replica"],
+            "site": ["shop", "metrics"]}
 
 
 @dataclasses.dataclass(eq=False)
@@ -58,6 +59,7 @@ class Instance:
     is_lost: bool = False  # by a restore or a new address, and nothing can register it again
     is_returning: bool = False  # a restore has changed it, and its machine has yet to repair that
     has_responded: bool = False  # its host has been up for long enough to arm the host check
+    answered: int = 0  # the last burst at whose end it was running and in contact
     unwatched: tuple = ()  # former addresses whose hosts no check had reached when its machine left them
     is_succeeded: bool = False  # another machine has got its address
     buried: int = 0  # the burst in which that happened, if the cluster can tell that the machine is another
@@ -127,7 +129,7 @@ class Model:
         return instance.is_running and instance.is_registered and not instance.is_lost
 
     def started(self, program):
-        """Returns the new instances, which replace those with their IDs and displace the failed ones."""
+        """Returns the new instances, which replace those with their IDs and displace those that are gone."""
         earlier = [each for each in self.instances if each.program is program]
         suffix = f"-{len(self.instances)}" if program.ids == "new" else ""
         new = [Instance(program, service, f"{service}-{program.port}{suffix}", program.host,
@@ -135,7 +137,7 @@ class Model:
                         self.burst, self.burst) for service in SERVICES[program.kind]]
         for old in earlier:
             is_replaced = program.ids == "fixed" and old.host == program.host
-            has_failed = (old.touched < self.burst and program.check != "none"
+            has_failed = (old.touched < self.burst and program.check != "none" and old.answered >= old.edited
                           and not old.is_lost and not old.is_succeeded)
             if old.is_registered and (is_replaced or has_failed):
                 old.is_registered, old.edited = False, self.burst
@@ -149,11 +151,12 @@ class Model:
             if each.buried == self.burst and each.addresses[-1] == machine.address:
                 each.buried = 0
 
-    def buriable(self, machine, successor_has_proxy):
+    def buriable(self, machine, successor_has_proxy, takes_ports=False):
         """Returns the instances that must stay out if a new machine gets the address now. The cluster knows
         of the death if the host check has had time to fail, from the successor's proxy, or from the silence
-        of a proxy with local checks."""
-        if (not machine.has_proxy or self.shares_name(machine) or self.changed.get(machine) == self.burst
+        of a proxy with local checks. Without a proxy, it also needs new instances on the same ports."""
+        if (not (machine.has_proxy or (takes_ports and not machine.is_online))
+                or self.shares_name(machine) or self.changed.get(machine) == self.burst
                 or (machine.is_online and not successor_has_proxy and machine.kind != "local")):
             return []
         return [each for each in self.on(machine) if each.has_responded and each.touched < self.burst
@@ -220,6 +223,8 @@ class Model:
         for each in self.instances:
             if each.program.owner.is_online:
                 each.is_returning, each.has_responded = False, not each.is_lost
+            if each.is_running and each.program.machine.is_online:
+                each.answered = self.burst
         offline = {label for label, machine in self.machines.items() if not machine.is_online}
         self.unrepaired = {key for key in self.unrepaired if key[0] in offline}
         self.burst += 1

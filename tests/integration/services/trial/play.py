@@ -54,6 +54,7 @@ def possible_events(fleet, number):
         if len(fleet.programs_of(machine)) < PROGRAMS_MAX:
             yield from [("deploy", label, port, ["web", "api"], WAYS, CHECKS, ["fixed", "new"])] * 4
             yield "deploy", label, port, ["database"], ["curl", "register"], ["http"], ["fixed"]
+            yield "deploy", label, port, ["site"], WAYS[:3], CHECKS[:2], ["fixed", "new"]
             yield "delegate", label, port, ["curl", "register"], CHECKS, [f"l{number}"], PROXIES[:2]
         drains = [state for key, state in fleet.drains.items() if key[0] == machine.label]
         if has_room and fleet.on(machine) and all(state is False for state in drains):
