@@ -55,8 +55,10 @@ static bool check_each(const struct registry *registry,
                        const struct registry_registration *registration,
                        struct newcomers *newcomers, struct registry_fault *ret_fault)
 {
+    const struct registry_root root = registry_view(registry);
     const struct rk_bytes node = registration->node;
     struct rk_bytes rest = registration->checks;
+    struct registry_item owner;
     struct rk_bytes bytes;
 
     while (registry_check_next(&rest, &ret_fault->check, &bytes)) {
@@ -67,6 +69,11 @@ static bool check_each(const struct registry *registry,
         ret_fault->service = service;
         if (service.size > 0 && !service_exists(registry, registration, service)) {
             return refuse(ret_fault, REGISTRY_SERVICE_UNKNOWN);
+        }
+        if (registry_check_owner_find(&root, registration, ret_fault->check, service, &owner) &&
+            !registry_check_may_move(&root, registration, &owner, service)) {
+            ret_fault->service = owner.id;
+            return refuse(ret_fault, REGISTRY_CHECK_TAKEN);
         }
         if (is_newcomer(registry, node, ret_fault->check, service) &&
             registry_checks_count(registry, node, service) + newcomers_add(newcomers, service) >

@@ -1,8 +1,9 @@
 #include "registry/mark.h"
 
+#include "base/min.h"
 #include "base/net/local_proxy.h"
 #include "base/time_units.h"
-#include "registry/registry.h"
+#include "registry/internal.h"
 
 enum { MARK_TTL_MS = 60000 };
 
@@ -17,6 +18,9 @@ static const struct {
     [REGISTRY_MARK_REPLACED] = {PROXY_REPLACED_CHECK, "Replaced machine",
                                 "The host has another address or is another machine, and this "
                                 "instance has not registered from there."},
+    [REGISTRY_MARK_UNCHECKED] = {"_raftkv_unchecked:", "Lost check",
+                                 "Another instance has taken the ID of one of this instance's "
+                                 "checks. Register it again with a check ID of its own."},
 };
 
 static void id_write(struct rk_buf *id, struct rk_bytes instance, enum registry_mark mark)
@@ -63,16 +67,30 @@ bool registry_is_all_dead(const struct registry_root *root, struct rk_bytes node
     return has_instance;
 }
 
-static bool has_room(const struct registry_root *root, const struct registry_item *instance)
+void registry_unchecked_mark_remove(struct registry *registry, raft_index index,
+                                    struct rk_bytes node, struct rk_bytes instance)
+{
+    struct rk_buf id;
+
+    id_write(&id, instance, REGISTRY_MARK_UNCHECKED);
+    (void)registry_deregister(registry, index, REGISTRY_CHECK, node, rk_buf_bytes(&id));
+    rk_buf_done(&id);
+}
+
+/* Returns their number, and the longest DeregisterCriticalServiceAfter among them. */
+static uint32_t checks_survey(const struct registry_root *root,
+                              const struct registry_item *instance, uint64_t *ret_deadline_ns)
 {
     struct registry_walk walk;
     uint32_t count = 0;
 
+    *ret_deadline_ns = 0;
     registry_walk_checks(&walk, root, instance->node, instance->id);
-    for (struct registry_item check; registry_walk_next(&walk, &check);) {
-        count++;
+    for (struct registry_item check; registry_walk_next(&walk, &check); count++) {
+        *ret_deadline_ns = rk_max_u64(
+            *ret_deadline_ns, registry_number(&check.record, REGISTRY_CHECK_DEREGISTER_AFTER));
     }
-    return count < REGISTRY_CHECKS_MAX;
+    return count;
 }
 
 void registry_mark_put(struct rk_buf *checks, const struct registry_root *root,
@@ -82,8 +100,11 @@ void registry_mark_put(struct rk_buf *checks, const struct registry_root *root,
     struct rk_buf id;
     struct rk_buf record;
     struct registry_writer writer = {.kind = REGISTRY_CHECK, .buf = &record};
+    const bool is_unchecked = mark == REGISTRY_MARK_UNCHECKED; /* it replaces a check */
+    uint64_t deadline_ns = 0;
 
-    if (!has_room(root, instance) || registry_has_mark(root, instance->node, instance->id, mark)) {
+    if ((checks_survey(root, instance, &deadline_ns) >= REGISTRY_CHECKS_MAX && !is_unchecked) ||
+        registry_has_mark(root, instance->node, instance->id, mark)) {
         return;
     }
     id_write(&id, instance->id, mark);
@@ -91,10 +112,14 @@ void registry_mark_put(struct rk_buf *checks, const struct registry_root *root,
     if (registry_put_text(&writer, REGISTRY_CHECK_NAME, rk_bytes_of(marks[mark].name)) &&
         registry_put_number(&writer, REGISTRY_CHECK_STATUS, REGISTRY_CRITICAL) &&
         registry_put_text(&writer, REGISTRY_CHECK_NOTES, rk_bytes_of(marks[mark].notes)) &&
-        registry_put_text(&writer, REGISTRY_CHECK_OUTPUT,
-                          REGISTRY_BYTES(REGISTRY_TTL_EXPIRED_TEXT)) &&
+        registry_put_text(
+            &writer, REGISTRY_CHECK_OUTPUT,
+            rk_bytes_of(is_unchecked ? marks[mark].notes : REGISTRY_TTL_EXPIRED_TEXT)) &&
         registry_put_text(&writer, REGISTRY_CHECK_SERVICE_ID, instance->id) &&
-        registry_put_number(&writer, REGISTRY_CHECK_TTL, (uint64_t)MARK_TTL_MS * NS_PER_MS) &&
+        registry_put_number(&writer, REGISTRY_CHECK_TTL,
+                            is_unchecked ? 0 : (uint64_t)MARK_TTL_MS * NS_PER_MS) &&
+        registry_put_number(&writer, REGISTRY_CHECK_DEREGISTER_AFTER,
+                            is_unchecked ? deadline_ns : 0) &&
         registry_put_text(&writer, REGISTRY_CHECK_LOCAL_TO, local_to)) {
         registry_check_put(checks, rk_buf_bytes(&id), rk_buf_bytes(&record));
     }

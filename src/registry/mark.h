@@ -1,7 +1,8 @@
 /* mark.h -- critical checks that keep the instances of a machine that is gone out of lookups.
  *
  * Whatever gets the machine's address would otherwise make their checks pass again. A mark is an expired TTL check, so its
- * instance is deregistered like any other of a dead machine. Registering the instance again removes the mark.
+ * instance is deregistered like any other of a dead machine. REGISTRY_MARK_UNCHECKED has no TTL, because it is no evidence of
+ * a failure. Registering the instance again removes the mark.
  *
  * Thread: any thread that holds the root. */
 #ifndef RK_REGISTRY_MARK_H
@@ -12,6 +13,7 @@
 enum registry_mark {
     REGISTRY_MARK_DEAD,     /* the machine may still return, and then the leader removes the mark */
     REGISTRY_MARK_REPLACED, /* another machine has its name, or its address and port */
+    REGISTRY_MARK_UNCHECKED, /* another instance has taken one of its checks, and it may still be running */
 };
 
 /* A registration takes further marks while its checks are smaller than this. */

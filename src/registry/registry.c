@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "base/equal.h"
 #include "registry/internal.h"
+#include "registry/mark.h"
 
 /* Drops the old index entries when an instance changes its service, or a check its instance. */
 static void item_leave(struct registry *registry, raft_index index, const struct registry_item *old,
@@ -97,6 +98,32 @@ static void check_put(struct registry *registry, raft_index index,
     rk_buf_done(&joined);
 }
 
+/* Like check_put(), but marks the instance that loses the check. The result of that instance says nothing about the taker. */
+static void check_take(struct registry *registry, raft_index index, struct registry_registration it,
+                       struct rk_bytes id, struct rk_bytes bytes)
+{
+    const struct registry_root root = registry_view(registry);
+    struct registry_record record;
+    struct registry_item owner;
+    struct rk_buf mark;
+    const bool is_legal = registry_record_read(REGISTRY_CHECK, bytes, &record);
+
+    RK_ASSERT(is_legal);
+    const struct rk_bytes taker = registry_text(&record, REGISTRY_CHECK_SERVICE_ID);
+    rk_buf_init(&mark, REGISTRY_MARKS_SIZE_MAX);
+    if (registry_check_owner_find(&root, &it, id, taker, &owner)) {
+        registry_mark_put(&mark, &root, &owner, REGISTRY_MARK_UNCHECKED, REGISTRY_BYTES(""));
+        it.keeps_status = false;
+        registry_unchecked_mark_remove(registry, index, it.node, taker);
+    }
+    check_put(registry, index, &it, id, bytes);
+    struct rk_bytes rest = rk_buf_bytes(&mark);
+    if (registry_check_next(&rest, &id, &bytes)) {
+        check_put(registry, index, &it, id, bytes);
+    }
+    rk_buf_done(&mark);
+}
+
 void registry_check_set(struct registry *registry, raft_index index,
                         const struct registry_item *check, enum registry_status status,
                         struct rk_bytes output)
@@ -169,7 +196,11 @@ bool registry_register(struct registry *registry, raft_index index,
                                registration);
     }
     while (registry_check_next(&rest, &id, &record)) {
-        check_put(registry, index, registration, id, record);
+        check_take(registry, index, *registration, id, record);
+    }
+    if (registration->guards_checks && registration->service_id.size > 0) {
+        registry_unchecked_mark_remove(registry, index, registration->node,
+                                       registration->service_id);
     }
     registry_stamp_registration(registry, registration->node, registration->service_id);
     return true;

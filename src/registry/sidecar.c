@@ -19,6 +19,11 @@ bool registry_register_with_sidecar(struct registry *registry, raft_index index,
                                     struct registry_fault *ret_fault)
 {
     RK_ASSERT(registration->sidecar.id.size > 0);
+    if (registry_checks_overlap(registration, &ret_fault->check)) {
+        ret_fault->refusal = REGISTRY_CHECK_TAKEN;
+        ret_fault->service = registration->service_id;
+        return false;
+    }
     /* The first registry_register() checks that both instances fit within the limits. */
     const struct registry_registration sidecar = registry_sidecar_of(registration);
     return registry_may_register(registry, &sidecar, ret_fault) &&

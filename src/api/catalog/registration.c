@@ -11,6 +11,7 @@
 #include "base/assert.h"
 #include "base/equal.h"
 #include "base/log.h"
+#include "base/net/http_status.h"
 #include "base/net/local_proxy.h"
 #include "base/net/origin.h"
 #include "base/text/json_usage.h"
@@ -543,25 +544,33 @@ void registration_report(struct api_call *call, const struct sm_result *result)
     }
 }
 
-static void service_unknown(const struct sm_result *result, struct http_response *response)
+static void check_refused(const struct sm_result *result, struct http_response *response)
 {
     const struct rk_bytes body = rk_buf_bytes(&result->body);
     const uint8_t *end = body.size == 0 ? NULL : memchr(body.data, 0, body.size);
 
     RK_ASSERT(end != NULL);
-    const size_t size = (size_t)(end - body.data);
-    answer_text_begin(response, 500);
-    rk_buf_append_text(&response->body, "Unknown service ID '");
-    rk_buf_append(&response->body, body.data, size);
-    rk_buf_append_text(&response->body, "' for check ID '");
-    rk_buf_append(&response->body, end + 1, body.size - size - 1);
-    rk_buf_append_text(&response->body, "'");
+    const char *instance = (const char *)body.data;
+    const char *check = (const char *)end + 1;
+    const int check_size = (int)(body.data + body.size - end - 1);
+    if (result->reason == SM_SERVICE_UNKNOWN) {
+        answer_text_begin(response, 500);
+        rk_buf_printf(&response->body, "Unknown service ID '%s' for check ID '%.*s'", instance,
+                      check_size, check);
+    } else {
+        answer_text_begin(response, HTTP_STATUS_CONFLICT);
+        rk_buf_printf(&response->body,
+                      "Check ID '%.*s' belongs to the instance '%s', which would lose its check. "
+                      "Check IDs are unique on a host: choose another, or omit it. If you mean to "
+                      "move the check, deregister it first.",
+                      check_size, check, instance);
+    }
 }
 
 void registration_refused(const struct sm_result *result, struct http_response *response)
 {
-    if (result->reason == SM_SERVICE_UNKNOWN) {
-        service_unknown(result, response);
+    if (result->reason == SM_SERVICE_UNKNOWN || result->reason == SM_CHECK_TAKEN) {
+        check_refused(result, response);
     } else if (result->reason == SM_NODE_UNKNOWN) {
         answer_text(response, 500, "Missing node registration");
     } else if (result->reason == SM_KEY_EXISTS) {

@@ -22,6 +22,7 @@
 #include "statemachine/command/displace.h"
 #include "statemachine/command_kind.h"
 #include "statemachine/growth.h"
+#include "statemachine/levels.h"
 #include "statemachine/lookup.h"
 #include "statemachine/sm_internal.h"
 
@@ -121,10 +122,11 @@ static void refuse(const struct registry_fault *fault, struct sm_result *ret)
         [REGISTRY_NODE_UNKNOWN] = SM_NODE_UNKNOWN,
         [REGISTRY_SERVICE_UNKNOWN] = SM_SERVICE_UNKNOWN,
         [REGISTRY_TOO_MANY] = SM_TOO_MANY_SERVICES,
+        [REGISTRY_CHECK_TAKEN] = SM_CHECK_TAKEN,
     };
 
     ret->reason = reasons[fault->refusal];
-    if (fault->refusal == REGISTRY_SERVICE_UNKNOWN) {
+    if (fault->refusal == REGISTRY_SERVICE_UNKNOWN || fault->refusal == REGISTRY_CHECK_TAKEN) {
         rk_buf_append(&ret->body, fault->service.data, fault->service.size);
         rk_buf_append_byte(&ret->body, 0);
         rk_buf_append(&ret->body, fault->check.data, fault->check.size);
@@ -178,6 +180,7 @@ static void register_apply(struct sm *sm, const struct sm_place *place,
     struct sm_node member;
 
     it.time_ms = place->time_ms;
+    it.guards_checks = sm->feature_level >= SM_LIFE_LEVEL;
     it.is_node_known = sm_node_get(&root, it.node, &member);
     if (it.is_node_known) {
         it.member_address = sm_node_registry_address(&member);
