@@ -23,9 +23,7 @@ enum {
     TEXT_SIZE_MAX = 4096,
 };
 
-static const char outcome_header[] = "X-Raftkv-Outcome";
-
-static enum proxy_health best_health(const struct relay *relay)
+enum proxy_health relay_best_health(const struct relay *relay)
 {
     return relay->proxy->members.current->health;
 }
@@ -84,8 +82,7 @@ static void client_wake(struct relay *relay)
     }
 }
 
-/* Sends relay->response, or breaks off the stream if one has begun. */
-static void finish(struct relay *relay)
+void relay_finish(struct relay *relay)
 {
     struct proxy *proxy = relay->proxy;
 
@@ -122,8 +119,8 @@ static void answer_render(struct relay *relay, struct proxy_answer *answer)
     const struct proxy *proxy = relay->proxy;
 
     /* A member's not-done covers only its own attempt. */
-    if (relay->may_be_applied && *proxy_answer_header(answer, outcome_header) != '\0') {
-        http_response_header_static(&relay->response, outcome_header, "unknown");
+    if (relay->may_be_applied && *proxy_answer_header(answer, RELAY_OUTCOME_HEADER) != '\0') {
+        http_response_header_static(&relay->response, RELAY_OUTCOME_HEADER, "unknown");
     }
     if (proxy->name != NULL && (proxy->store.is_by_address || proxy->present_until_ms == 0) &&
         proxy_request_has_path(&relay->request, "/v1/agent/self")) {
@@ -134,23 +131,23 @@ static void answer_render(struct relay *relay, struct proxy_answer *answer)
     proxy_answer_render(answer, &relay->response);
 }
 
-static void fail(struct relay *relay, uint32_t status, enum error_code code, const char *text)
+void relay_fail(struct relay *relay, uint32_t status, enum error_code code, const char *text)
 {
     attempt_cancel(relay);
     if (!relay->is_answered) {
         http_response_error(&relay->response, status, code, text);
         if (relay->request.is_write) {
-            http_response_header_static(&relay->response, outcome_header,
+            http_response_header_static(&relay->response, RELAY_OUTCOME_HEADER,
                                         relay->may_be_applied ? "unknown" : "not-done");
         }
     }
-    finish(relay);
+    relay_finish(relay);
 }
 
 void relay_drop(struct relay *relay)
 {
-    fail(relay, HTTP_STATUS_CLIENT_CLOSED_REQUEST, ERROR_NONE,
-         "The proxy stopped waiting, because the client closed its side of the connection");
+    relay_fail(relay, HTTP_STATUS_CLIENT_CLOSED_REQUEST, ERROR_NONE,
+               "The proxy stopped waiting, because the client closed its side of the connection");
 }
 
 /* The texts begin as a node's do, because released clients and Consul's recognize them. */
@@ -161,14 +158,15 @@ static void give_up(struct relay *relay)
 
     if (relay->refusal != NULL && !is_unknown) {
         answer_render(relay, relay->refusal);
-        finish(relay);
+        relay_finish(relay);
         return;
     }
     (void)snprintf(text, sizeof(text), "%s (%s)",
                    is_unknown ? "outcome unknown: the proxy lost its node"
                               : "No cluster leader: the proxy reaches no node",
                    relay->proxy->members.failure);
-    fail(relay, HTTP_STATUS_INTERNAL_SERVER_ERROR, is_unknown ? ERROR_NONE : ERROR_NO_LEADER, text);
+    relay_fail(relay, HTTP_STATUS_INTERNAL_SERVER_ERROR, is_unknown ? ERROR_NONE : ERROR_NO_LEADER,
+               text);
 }
 
 /* Answers with the stored lookup if it is due at `now_ms`. For a blocking query that already has this answer, that is at
@@ -181,7 +179,7 @@ static bool fall_back(struct relay *relay, uint64_t now_ms)
     if (lookup != NULL && (proxy_lookup_index(lookup) > request->index ||
                            now_ms >= relay->began_ms + request->wait_ms)) {
         proxy_lookup_render(lookup, &relay->response);
-        finish(relay);
+        relay_finish(relay);
     }
     return lookup != NULL;
 }
@@ -346,7 +344,7 @@ static void queued_advance(struct relay *relay, uint64_t now_ms)
     relay->is_held = step == PROXY_WRITE_HOLD;
     if (step == PROXY_WRITE_DROP) {
         give_up(relay);
-    } else if (relay->is_held && best_health(relay) == PROXY_READY) {
+    } else if (relay->is_held && relay_best_health(relay) == PROXY_READY) {
         relay->served_ms = now_ms;
     } else {
         relay_advance(relay, now_ms);
@@ -358,7 +356,7 @@ static void queued_advance(struct relay *relay, uint64_t now_ms)
 static bool is_member_failure(const struct relay *relay, const struct proxy_answer *answer)
 {
     const enum error_code code = proxy_answer_code(answer);
-    const char *outcome = proxy_answer_header(answer, outcome_header);
+    const char *outcome = proxy_answer_header(answer, RELAY_OUTCOME_HEADER);
 
     if (is_undecided(relay) && (answer->status == HTTP_STATUS_BAD_REQUEST ||
                                 answer->status == HTTP_STATUS_TOO_MANY_REQUESTS ||
@@ -422,7 +420,7 @@ static bool waits_on(struct relay *relay, const struct proxy_answer *answer)
 
 static void answer_deliver(struct relay *relay, struct proxy_answer *answer)
 {
-    if (best_health(relay) == PROXY_READY) {
+    if (relay_best_health(relay) == PROXY_READY) {
         proxy_lookups_note_ready(&relay->proxy->lookups);
     }
     const bool is_usable = proxy_lookups_update(&relay->proxy->lookups, &relay->request, answer) &&
@@ -437,7 +435,7 @@ static void answer_deliver(struct relay *relay, struct proxy_answer *answer)
     }
     if (is_usable || !fall_back(relay, rk_monotonic_ms())) {
         answer_render(relay, answer);
-        finish(relay);
+        relay_finish(relay);
     }
 }
 
@@ -460,7 +458,7 @@ static void on_done(void *context, CURLcode code)
         proxy_member_suspect(member, relay->fetch.error);
     } else if (is_member_failure(relay, answer)) {
         relay->may_be_applied |=
-            strcmp(proxy_answer_header(answer, outcome_header), "unknown") == 0;
+            strcmp(proxy_answer_header(answer, RELAY_OUTCOME_HEADER), "unknown") == 0;
         relay->is_delayed |= answer->status == HTTP_STATUS_INTERNAL_SERVER_ERROR;
         refusal_set(relay, answer);
         proxy_member_suspect(member, "it cannot serve the request");
@@ -503,7 +501,7 @@ static void attempt_end(struct relay *relay)
     proxy_linger(relay);
     attempt_cancel(relay);
     if (relay->is_answered) {
-        finish(relay);
+        relay_finish(relay);
     }
 }
 
@@ -511,7 +509,7 @@ static void relay_tick(struct relay *relay, uint64_t now_ms)
 {
     save_await(relay, now_ms);
     if (relay->proxy->is_stopping && relay->request.is_open_ended) {
-        fail(relay, HTTP_STATUS_INTERNAL_SERVER_ERROR, ERROR_NONE, "The proxy is stopping");
+        relay_fail(relay, HTTP_STATUS_INTERNAL_SERVER_ERROR, ERROR_NONE, "The proxy is stopping");
     }
     if (relay->exchange == NULL && relay->fetch.is_paused) {
         relay_drop(relay); /* the answer is too large */
@@ -528,7 +526,7 @@ static void relay_tick(struct relay *relay, uint64_t now_ms)
         return;
     }
     failures_forget(relay, now_ms);
-    if (best_health(relay) != PROXY_READY && now_ms >= relay->active_ms + STALE_ANSWER_MS) {
+    if (relay_best_health(relay) != PROXY_READY && now_ms >= relay->active_ms + STALE_ANSWER_MS) {
         (void)fall_back(relay, now_ms - STALE_ANSWER_MS);
     }
 }
@@ -565,49 +563,7 @@ void proxy_relays_tick(struct proxy *proxy, uint64_t now_ms)
     }
 }
 
-/* --- the server's callbacks --- */
-
-static void relay_begin(struct relay *relay)
-{
-    const struct proxy *proxy = relay->proxy;
-    const struct proxy_request *request = &relay->request;
-    const char *refusal = proxy_request_refusal(request, &proxy->cli->credentials);
-
-    if (!request->is_write && proxy_request_has_path(request, "/healthz")) {
-        http_response_header_static(&relay->response, "Cache-Control", "no-store");
-        http_response_text(&relay->response, HTTP_STATUS_OK, "ok");
-        finish(relay);
-    } else if (refusal != NULL) {
-        fail(relay, HTTP_STATUS_FORBIDDEN, ERROR_NONE, refusal);
-    } else if (proxy_request_has_path(request, "/readyz") && best_health(relay) < PROXY_UNREADY) {
-        fail(relay, HTTP_STATUS_SERVICE_UNAVAILABLE, ERROR_NONE, proxy->members.failure);
-    } else if (relay->request.is_open_ended && proxy->waits_count > proxy->waits_max) {
-        http_response_header_static(&relay->response, "Retry-After", "1");
-        fail(relay, HTTP_STATUS_TOO_MANY_REQUESTS, ERROR_NONE,
-             "The proxy has too many blocking queries and streams; retry with backoff");
-    } else if (request->is_ordinary) {
-        relay->is_ordered = true;
-        TAILQ_INSERT_TAIL(&relay->proxy->writes, relay, order);
-        if (proxy->name != NULL && proxy_request_has_path(request, "/v1/session/create")) {
-            relay->proxy->session_ms = relay->proxy->tick_ms = relay->began_ms;
-        }
-    } else if (request->is_queued && !TAILQ_EMPTY(&proxy->writes)) {
-        relay->proxy->tick_ms = 0; /* by then, it is known which of those have been abandoned */
-    } else {
-        relay_advance(relay, relay->began_ms);
-    }
-}
-
-static void on_complete(void *context, struct http_exchange *exchange, void *completion)
-{
-    struct relay *relay = completion;
-
-    (void)context;
-    if (!relay->is_sending) {
-        relay->is_sending = true;
-        http_exchange_respond(exchange, &relay->response);
-    }
-}
+/* --- creation and end --- */
 
 struct relay *relay_new(struct proxy *proxy, struct http_exchange *exchange,
                         const struct http_request *request)
@@ -634,36 +590,6 @@ struct relay *relay_new(struct proxy *proxy, struct http_exchange *exchange,
     return relay;
 }
 
-static void on_request(void *context, struct http_exchange *exchange,
-                       const struct http_request *request)
-{
-    struct proxy *proxy = context;
-    struct relay *relay = relay_new(proxy, exchange, request);
-
-    *http_exchange_user(exchange) = relay;
-    relay_begin(relay);
-    if (relay->is_answered) {
-        on_complete(proxy, exchange, relay);
-        return;
-    }
-    relay->is_suspended = true;
-    http_exchange_suspend(exchange);
-    if (relay->request.is_open_ended || relay->is_ordered) {
-        http_exchange_watch_hangup(exchange);
-    }
-}
-
-static void on_hangup(void *context, struct http_exchange *exchange)
-{
-    struct relay *relay = *http_exchange_user(exchange);
-
-    (void)context;
-    relay->is_abandoned = true;
-    if (!relay->is_ordered) {
-        relay_drop(relay);
-    }
-}
-
 void relay_end(struct relay *relay)
 {
     struct proxy *proxy = relay->proxy;
@@ -682,29 +608,4 @@ void relay_end(struct relay *relay)
         http_response_done(&relay->response);
     }
     relay_release(relay);
-}
-
-static void on_end(void *context, struct http_exchange *exchange)
-{
-    (void)context;
-    relay_end(*http_exchange_user(exchange));
-}
-
-static void on_refusal(enum http_method method, struct http_response *response)
-{
-    if (method != HTTP_GET && method != HTTP_HEAD && method != HTTP_OPTIONS) {
-        http_response_header_static(response, outcome_header, "not-done");
-    }
-}
-
-struct http_server_options proxy_server_options(struct proxy *proxy)
-{
-    return (struct http_server_options){
-        .on_request = on_request,
-        .on_complete = on_complete,
-        .on_hangup = on_hangup,
-        .on_end = on_end,
-        .on_refusal = on_refusal,
-        .context = proxy,
-    };
 }

@@ -11,6 +11,8 @@ enum {
     PROXY_LINGERING_MAX = 3,
 };
 
+#define RELAY_OUTCOME_HEADER "X-Raftkv-Outcome"
+
 struct relay {
     struct http_stream stream; /* first, so that its functions can find the relay */
     LIST_ENTRY(relay) link;
@@ -70,6 +72,11 @@ void relay_end(struct relay *relay);
 void relay_advance(struct relay *relay, uint64_t now_ms);
 /* Whether the request can be sent again without being applied twice. */
 bool relay_is_repeatable(const struct relay *relay);
+/* Returns the health of the member that the proxy prefers. */
+enum proxy_health relay_best_health(const struct relay *relay);
+/* Sends relay->response, or breaks off the stream if one has begun. */
+void relay_finish(struct relay *relay);
+void relay_fail(struct relay *relay, uint32_t status, enum error_code code, const char *text);
 /* Ends a request whose client has left. */
 void relay_drop(struct relay *relay);
 
