@@ -160,8 +160,11 @@ def test_another_s_service_check_or_host_is_not_taken_over():
 def test_query_is_executed_with_the_caller_s_rights():
     done(ROOT, "POST", "query", {"Name": "members", "Service": {"Service": "consul"}})
     assert done(ROOT, "GET", "query/members/execute")["Nodes"] != []
-    for each in ["node_prefix  read", "query members read"], ["service_prefix  read"]:
-        assert done(Token(rules(*each)), "GET", "query/members/execute")["Nodes"] == []
+    lacks("service:read", "consul", Token(rules("node_prefix  read", "query members read")),
+          "GET", "query/members/execute")
+    expect(403, "node:read", Token(rules("service_prefix  read")), "GET", "query/members/execute")
+    elsewhere = Token(rules("service_prefix  read", "node elsewhere read"))
+    assert done(elsewhere, "GET", "query/members/execute")["Nodes"] == []
 
 
 def test_heartbeats_and_refusals_need_no_entry():

@@ -5,8 +5,8 @@
 
 int main(void)
 {
-    static const char *const scopes[] = {"unset", "open", "token",  "whole",
-                                         "rest",  "each", "command"};
+    static const char *const scopes[] = {"unset", "open",   "token", "whole",
+                                         "rest",  "lookup", "each",  "command"};
     bool is_complete = true;
 
     for (uint32_t i = 0; route_at(i) != NULL; i++) {

@@ -99,7 +99,7 @@ def token_with(others, **levels):
 
 def tokens_for(scope, resource, level):
     """Tokens that are denied come first, because the others may delete the target object."""
-    beside = {"node": "read"} if (scope, resource) == ("each", "service") else {}
+    beside = {"node": "read"} if scope in ("each", "lookup") and resource == "service" else {}
     return {"unknown": NOBODY, "anonymous": None, "empty": token_with(None),
             "denied": token_with("write", **{resource: "deny"}),
             "lesser": token_with("write", **{resource: "read" if level == "write" else None}),

@@ -27,6 +27,7 @@ expect_obstacle() { # UPGRADED_NODE OBSTACLE_NODE
     level_is $LOW "$LEADER" || fail "the cluster has left feature level $LOW"
 }
 
+# shellcheck disable=SC2317 # wait_for calls it
 checks_are() { # STATUS
     as '' 200 GET "$LEADER" health/checks/web
     jq -e "length == $CHECKS and all(.Status == \"$1\")" <<<"$BODY" >/dev/null

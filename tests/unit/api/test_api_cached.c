@@ -123,7 +123,7 @@ START_TEST(hit_is_authorized)
     secured_expect(secret.text, "GET kv/open?cached", "", 200, "open");
     ck_assert(has_header("X-Cache: HIT\n"));
     secured_expect(secret.text, "GET kv/hidden?cached", "", 403, "Permission denied");
-    secured_expect(secret.text, "GET health/service/web?cached", "", 200, "[]");
+    secured_expect(secret.text, "GET health/service/web?cached", "", 403, "Permission denied");
     secured_expect(NULL, "GET kv/open?cached", "", 403, "Permission denied");
 }
 END_TEST

@@ -121,10 +121,10 @@ static void check_change(void)
     const char *check = names[draw(NAMES)];
     const char *status = statuses[draw(3)];
 
-    secured_do("PUT catalog/register",
-               formatted("{'Node':'%s','Address':'h','Service':{'Service':'web'},'Check':{"
-                         "'CheckID':'%s','Name':'c','Status':'%s','ServiceID':'%s'}}",
-                         node, check, status, draw(2) == 0 ? "web" : ""));
+    attempt("PUT catalog/register",
+            formatted("{'Node':'%s','Address':'h','Service':{'Service':'web'},'Check':{"
+                      "'CheckID':'%s','Name':'c','Status':'%s','ServiceID':'%s'}}",
+                      node, check, status, draw(2) == 0 ? "web" : ""));
 }
 
 static void catalog_remove(void)

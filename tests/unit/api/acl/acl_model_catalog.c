@@ -220,6 +220,10 @@ static void list_instances_or_checks(uint32_t token, const struct listing *listi
                           : listing->subject == OF_SERVICE ? service_names[pick(SERVICES)]
                                                            : "";
 
+    if (listing->subject == OF_SERVICE) {
+        need(REF_SERVICE, REF_READ, REF_NAME, subject);
+        need(REF_NODE, REF_READ, REF_SOME_BELOW, "");
+    }
     if (!request_ok(token, text("GET /v1/%s%s", listing->path, subject), "")) {
         return;
     }

@@ -55,8 +55,12 @@ void op_open_stream(uint32_t token)
                         stream->subject),
                    "");
     exchange_finish(&stream->exchange);
-    require(model.status == (ref_token_is_valid(&model.acls, token) ? 200 : 403),
-            "unexpected status");
+    const struct ref_need any_node = {REF_NODE, REF_READ, REF_SOME_BELOW, ""};
+    const bool is_allowed =
+        ref_token_is_valid(&model.acls, token) &&
+        (!stream->is_of_service || (may_read(token, REF_SERVICE, stream->subject) &&
+                                    ref_allows(&model.acls, token, any_node)));
+    require(model.status == (is_allowed ? 200 : 403), "unexpected status");
     if (model.status != 200) {
         stream_close(stream);
     }

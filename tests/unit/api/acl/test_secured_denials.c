@@ -123,9 +123,25 @@ START_TEST(host_of_an_id_is_named_only_if_the_token_may_read_both)
 }
 END_TEST
 
+START_TEST(owner_of_a_check_is_named_only_to_those_who_may_write_it)
+{
+    const char *const request = "PUT agent/service/register?node=box";
+    const char *const body = "{'Name':'web','Checks':[{'CheckID':'up','TTL':'1h'},{'TTL':'1h'}]}";
+
+    secured_do(request, "{'Name':'db','ID':'first-db','Check':{'CheckID':'up','TTL':'1h'}}");
+    secured_expect(secured_token(RULE("service", "web", "write")).text, request, body, 403,
+                   "lacks permission");
+    ck_assert(!secured_body_has("first-db"));
+    secured_expect(
+        secured_token(RULE("service", "web", "write") RULE("service", "db", "write")).text, request,
+        body, 409, "first-db");
+}
+END_TEST
+
 TEST_SUITE(secured_denials)
 {
     tcase_add_checked_fixture(tcase, setup, secured_close);
+    tcase_add_test(tcase, owner_of_a_check_is_named_only_to_those_who_may_write_it);
     tcase_add_test(tcase, host_of_an_id_is_named_only_if_the_token_may_read_both);
     tcase_add_loop_test(tcase, granting_what_a_denial_names_ends_it, 0,
                         sizeof(cases) / sizeof(cases[0]));

@@ -69,10 +69,6 @@ static const struct request writes[] = {
      {WRITE("service", "web"), WRITE("service", "db")},
      NULL},
     {REGISTER,
-     "{'Name':'web','Checks':[{'CheckID':'up','TTL':'1h'},{'TTL':'1h'}]}",
-     {WRITE("service", "web"), WRITE("service", "db")},
-     NULL},
-    {REGISTER,
      "{'Name':'web','Check':{'CheckID':'disk','TTL':'1h'}}",
      {WRITE("service", "web"), WRITE("node", "host")},
      NULL},
@@ -525,15 +521,13 @@ static const char *const filters[][3] = {
     {READ("key", "a"), "GET locks", ALL("key")},
     {READ("service", "db"), "GET catalog/services", ALL("service")},
     {ALL("service"), "GET catalog/services?node-meta=a:b", ALL("service") ALL("node")},
-    {ALL("node"), "GET health/service/db", READ("service", "db") ALL("node")},
-    {ALL("service"), "GET health/service/db", READ("service", "db") ALL("node")},
+    {ALL("service") READ("node", "o"), "GET health/service/db", READ("service", "db") ALL("node")},
     {ALL("service"), "GET catalog/node/host", ALL("service") READ("node", "host")},
     {READ("node", "host"), "GET catalog/node/host", ALL("service") READ("node", "host")},
     {READ("node", "node1"), "GET agent/members", ALL("node")},
     {ALL("service"), "GET agent/health/service/id/db1?node=host", ALL("service") ALL("node")},
     {ALL("service"), "GET agent/health/service/name/db?node=host", ALL("service") ALL("node")},
-    {ALL("query") ALL("node"), "GET query/find/execute", READ("service", "db") ALL("node")},
-    {ALL("service"), "GET query/find/execute", READ("service", "db") ALL("node")},
+    {ALL("service") READ("node", "o"), "GET query/find/execute", READ("service", "db") ALL("node")},
 };
 
 START_TEST(response_is_marked_as_filtered_whenever_the_rules_could_hide_something)
@@ -610,13 +604,11 @@ static uint64_t index_for(const char *secret, const char *request)
     return strtoull(strstr((const char *)secured.headers.data, "X-Consul-Index: ") + 16, NULL, 10);
 }
 
-START_TEST(index_of_a_hidden_service_is_that_of_a_missing_one)
+START_TEST(hidden_service_does_not_change_the_index_of_a_lookup)
 {
     const struct uuid secret = secured_token(ALL("node") READ("service", "db"));
 
     secured_do(REGISTER, "{'Name':'later'}");
-    ck_assert_uint_eq(index_for(secret.text, "GET health/service/mesh"),
-                      index_for(secret.text, "GET health/service/none"));
     ck_assert_uint_eq(index_for(secret.text, "GET health/service/db"),
                       index_for(ROOT_SECRET, "GET health/service/db"));
 }
@@ -693,7 +685,7 @@ TEST_SUITE(secured_rights)
     tcase_add_loop_test(tcase, hidden_item_gets_the_status_of_a_missing_one, 0,
                         sizeof(lookups) / sizeof(lookups[0]));
     tcase_add_test(tcase, refusal_does_not_reveal_a_hidden_query_or_node_check);
-    tcase_add_test(tcase, index_of_a_hidden_service_is_that_of_a_missing_one);
+    tcase_add_test(tcase, hidden_service_does_not_change_the_index_of_a_lookup);
     tcase_add_test(tcase, services_and_nodes_are_denied_in_any_case);
     tcase_add_test(tcase, failed_transaction_keeps_its_errors);
     tcase_add_loop_test(tcase, change_log_has_exactly_the_readable_keys, 0, 7);

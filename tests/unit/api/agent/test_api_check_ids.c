@@ -105,6 +105,7 @@ START_TEST(dead_instance_does_not_keep_another_service_out)
 {
     ck_assert_uint_eq(add("web", "old", 80, CHECK ",`Status`:`passing`"), 200);
     ck_assert_uint_eq(put("/v1/agent/check/fail/health?node=h&note=TTL+expired", "")->status, 200);
+    harness.time_ms += 1000;
     ck_assert_uint_eq(add("db", "new", 81, CHECK ",`Status`:`passing`"), 200);
     ck_assert(!is_offered("old"));
     ck_assert(get_has("/v1/health/service/db?passing", "new"));

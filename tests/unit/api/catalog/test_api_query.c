@@ -202,8 +202,7 @@ START_TEST(query_runs_with_its_own_token)
     secured_expect(NULL, "GET query/q-db/execute", "", 200, "'Port':20,");
     secured_expect(NULL, "GET query/q-web/execute", "", 404, "Query not found");
     secured_expect(NULL, "GET query/q-db/explain", "", 403, "Permission denied");
-    expect_root("GET query/q-web/execute", "", 200, "'Nodes':[]");
-    ck_assert(secured.is_filtered);
+    expect_root("GET query/q-web/execute", "", 403, "service:read");
 }
 END_TEST
 
@@ -212,7 +211,7 @@ START_TEST(query_works_only_while_its_token_exists)
     create_with_token(ID);
     expect_root("GET query/q-db/execute", "", 403, "ACL not found");
     secured_do("PUT acl/token", "{'SecretID':'" ID "','ExpirationTTL':'1h'}");
-    expect_root("GET query/q-db/execute", "", 200, "'Nodes':[]");
+    expect_root("GET query/q-db/execute", "", 403, "service:read");
     secured.wall_ms += 3600001;
     expect_root("GET query/q-db/execute", "", 403, "ACL not found");
 }
