@@ -669,12 +669,10 @@ struct sm_command {
         struct sm_command_acl acl;
         struct sm_command_acl_purge acl_purge;
         bool acl_keeps_secrets; /* ACL_CONFIG */
-        /* Rejections: SM_NODE_UNKNOWN, SM_TOO_MANY_SERVICES, or SM_SERVICE_UNKNOWN with the body "service
-         * ID, NUL, check ID". With keeps_status, if a passing instance changed its address, a successful
-         * result has four NUL-terminated strings: node, ID, old and new address. REGISTER_DISPLACING
-         * always has these four, possibly empty, followed by the node and ID of each displaced instance.
-         * So does CATALOG_REGISTER, which is also rejected with SM_KEY_EXISTS if the node's name is
-         * reserved (lookup.h). */
+        /* Rejections: SM_NODE_UNKNOWN, SM_TOO_MANY_SERVICES, or SM_SERVICE_UNKNOWN and SM_CHECK_TAKEN with the body "service ID,
+         * NUL, check ID". With keeps_status, if a passing instance changed its address, a successful result has four NUL-terminated
+         * strings: node, ID, old and new address. REGISTER_DISPLACING always has these four, possibly empty, followed by the node and ID
+         * of each displaced instance. So does CATALOG_REGISTER, which SM_KEY_EXISTS rejects if the node's name is reserved (lookup.h). */
         struct registry_registration registration;
         struct sm_command_deregister deregister;
         struct sm_command_check check;
