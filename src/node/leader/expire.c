@@ -38,11 +38,21 @@ static bool is_term_settled(const struct node_expiry *expiry, const struct node_
                                              sm_view(context->sm).sessions == NULL));
 }
 
-/* Before an entry of the leader's own term is applied, the state may still lack sessions. */
+/* A sole voter has nobody to hear from, and may sleep for any time. */
+static bool is_out_of_contact(const struct node_context *context, uint64_t contact_ms)
+{
+    return context->view.config->voters_count > 1 &&
+           context->now_ms > contact_ms + context->options->election_timeout_ms;
+}
+
+/* Before an entry of the leader's own term is applied, the state may still lack sessions. A pause waits for a quorum,
+ * because a later leader could otherwise commit it in addition to its own. */
 static bool may_propose(const struct node_expiry *expiry, const struct node_context *context)
 {
     return context_may_propose(context, expiry->proposed) &&
-           expiry->applied_term == context->view.hard_state.term;
+           expiry->applied_term == context->view.hard_state.term &&
+           (is_term_settled(expiry, context) ||
+            !is_out_of_contact(context, context->view.leader_contact_ms));
 }
 
 /* A node that was frozen first receives old messages, so a contact after a gap counts only once it has lasted. */
@@ -54,6 +64,11 @@ static void leader_observe(struct node_expiry *expiry, const struct node_context
 
     if (expiry->led_ms == 0) {
         expiry->led_ms = time_ms; /* cluster time has not counted the time before the start */
+    }
+    /* If a quorum was frozen together with the leader, the outage ends without an election. */
+    if (context_is_leader(context) && expiry->settled_term == context->view.hard_state.term &&
+        is_out_of_contact(context, expiry->contact_ms)) {
+        expiry->settled_term = expiry->paused_term = expiry->sliced_term = 0;
     }
     if (context->view.leader == 0 || !is_term_settled(expiry, context)) {
         return;
@@ -74,7 +89,6 @@ static void leader_observe(struct node_expiry *expiry, const struct node_context
     }
 }
 
-/* Until its term is settled, a leader proposes nothing else here. So `proposed` shows whether this is the first slice. */
 static void pause_propose(struct node_expiry *expiry, const struct sm_place *now)
 {
     const struct node_context *context = expiry->proposals->context;
@@ -83,7 +97,7 @@ static void pause_propose(struct node_expiry *expiry, const struct sm_place *now
     struct session_pause *pause = &command.pause;
     struct sm_session session;
 
-    if (expiry->proposed.term != now->term) {
+    if (expiry->sliced_term != now->term) {
         *pause = (struct session_pause){.duration_ms = now->time_ms -
                                                        rk_min_u64(now->time_ms, expiry->led_ms)};
     } else {
@@ -100,6 +114,7 @@ static void pause_propose(struct node_expiry *expiry, const struct sm_place *now
     }
     expiry->proposed = proposed;
     expiry->pause = *pause;
+    expiry->sliced_term = now->term;
 }
 
 void expiry_turn(struct node_expiry *expiry)

@@ -5,7 +5,8 @@
  *
  * Time without a leader does not age a session. Every node notes when it last had a leader, and a new leader postpones the
  * sessions by the time since then (SM_COMMAND_SESSION_PAUSE) before it expires anything. A term is settled once that is done.
- * Time in a term that was never settled counts as time without a leader.
+ * Time in a term that was never settled counts as time without a leader. A leader that has been out of contact for an election
+ * timeout settles its term again.
  *
  * Thread: the node thread. */
 #ifndef RK_NODE_LEADER_EXPIRE_H
@@ -32,6 +33,7 @@ struct node_expiry {
     uint64_t contact_ms;    /* the last contact with it */
     uint64_t doubt_end_ms;  /* until then, a contact does not advance led_ms */
     struct session_pause pause; /* the last slice that this node has proposed */
+    raft_term sliced_term;      /* its term, or 0 if another pause has become due */
 };
 
 /* Must be called for every applied entry. `command` is empty if the entry has none. */

@@ -45,6 +45,18 @@ expect_status 200
 node_resume "$former"
 cluster_wait
 
+note "all members freeze, so the leader may keep its term"
+leader_wait
+session_create "$LEADER" "$LIFE_S"
+http PUT "$(url "$LEADER")/v1/kv/brief?ttl=${LIFE_S}s" -d 1
+expect_status 200
+for i in 1 2 3; do node_pause $i; done
+wait_for 60 "the end of the outage" has_passed $(($(now_ms) + LIFE_S * 1000 + 500))
+for i in 1 2 3; do node_resume $i; done
+wait_for 60 "the key's expiry" is_missing "$LEADER" brief
+http PUT "$(url "$LEADER")/v1/session/renew/$SESSION"
+expect_status 200
+
 note "the leader changes several times in a session's life"
 session_create 1 3
 # shellcheck disable=SC2317 # wait_for calls it

@@ -190,8 +190,10 @@ START_TEST(new_leader_postpones_all_sessions_in_slices_before_it_ends_one)
     }
     fixture.node->expiry.led_ms = cluster_time_ms(&fixture.node->log.time, ++context->now_ms);
     context->now_ms += 50 * TTL_MS;
+    ck_assert_uint_eq(deadline_ms(), UINT64_MAX); /* until a quorum responds */
     rk_buf_init(&bytes, RK_COMMAND_SIZE_MAX);
     for (uint32_t slice = 1; slice <= 3; slice++) {
+        context->view.leader_contact_ms = context->now_ms;
         ck_assert_uint_eq(deadline_ms(), context->now_ms);
         turn();
         ck_assert_uint_eq(expiries(&command), slice);
