@@ -139,8 +139,9 @@ void sm_lock_give_back(struct sm *sm, const struct sm_place *place, const struct
 bool sm_lock_holder(const struct sm *sm, struct rk_bytes key, struct rk_uuid *ret,
                     raft_index *ret_index);
 bool sm_lock_is_of(const struct sm *sm, struct rk_bytes key, const struct rk_uuid *id);
-/* Protects a held lock until it is free: an unconditional delete of the key is rejected, and any other starts the lock delay. */
-void sm_lock_protect(struct sm *sm, struct rk_bytes key);
+/* Protects a held lock until it is free: an unconditional delete of the key is rejected, and any other starts the lock delay.
+ * Returns whether that is a change. */
+bool sm_lock_protect(struct sm *sm, struct rk_bytes key);
 /* Removes the key's lock, if any. With `is_forced`, its queue waits for the holder's lock delay, and so does
  * every acquire if the lock was protected. */
 void sm_lock_drop(struct sm *sm, struct rk_bytes key, bool is_forced);
@@ -175,6 +176,8 @@ void sm_queue_refused(struct sm *sm, struct rk_bytes key);
 void sm_queue_freed(struct sm *sm, struct rk_bytes key, const struct rk_uuid *delayed_by);
 /* Call it before the locks of a deleted prefix are removed. */
 void sm_queue_deleting_prefix(struct sm *sm, struct rk_bytes prefix);
+/* The holder has released the lock itself. */
+void sm_queue_released(struct sm *sm, struct rk_bytes key, const struct rk_uuid *session);
 void sm_queue_end_session(struct sm *sm, const struct rk_uuid *session);
 /* Serves a bounded number of the queues that are due. */
 void sm_queue_hand_over(struct sm *sm);

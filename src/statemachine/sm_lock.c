@@ -159,15 +159,17 @@ static void lock_take(struct sm *sm, raft_index index, const struct sm_kv_op *op
     sm_queue_acquired(sm, op->key, &op->session);
 }
 
-void sm_lock_protect(struct sm *sm, struct rk_bytes key)
+bool sm_lock_protect(struct sm *sm, struct rk_bytes key)
 {
     struct omap_entry lock;
 
     omap_item_read(omap_find(sm->locks.root, key), &lock);
-    if (lock.flags == 0 && sm_rules_at(sm->feature_level).protects_queued_locks) {
-        lock.flags = 1;
-        omap_put(&sm->locks, &lock);
+    if (lock.flags != 0 || !sm_rules_at(sm->feature_level).protects_queued_locks) {
+        return false;
     }
+    lock.flags = 1;
+    omap_put(&sm->locks, &lock);
+    return true;
 }
 
 /* Forgets what the session does not hold any more: a deleted prefix left it behind. So the count
@@ -357,6 +359,7 @@ void sm_lock_give_back(struct sm *sm, const struct sm_place *place, const struct
     RK_ASSERT(exists); /* what is locked is there */
     sm_versions_record(sm, &old, SM_WRITE_LOCK);
     sm_lock_drop(sm, op->key, false);
+    sm_queue_released(sm, op->key, &op->session);
     sm_kv_store(
         sm, place->index,
         &(struct omap_entry){

@@ -195,6 +195,18 @@ static bool may_be_late(const struct sm *sm, const struct sm_command_queue *comm
     return queue_grant(sm->queues.root, command->key) != command->ticket;
 }
 
+/* The client may have abandoned a request that it sent after the one that took the lock. Only a session that has waited through
+ * a proxy has a mark. */
+void sm_queue_released(struct sm *sm, struct rk_bytes key, const struct rk_uuid *session)
+{
+    struct queue_key name;
+
+    if (sm->queues.root != NULL &&
+        queue_row_flags(sm->queues.root, mark_key(&name, key, session)) != 0) {
+        mark_put(sm, key, session);
+    }
+}
+
 void sm_queue_release_failed(struct sm *sm, const struct sm_kv_op *op)
 {
     if (sm_rules_at(sm->feature_level).releases_void_copies &&
@@ -351,7 +363,7 @@ static void grant(struct sm *sm, struct rk_bytes key, const struct sm_waiter *wa
     op.value = old.value;
     sm->cause = SM_CAUSE_ACQUIRE;
     sm_lock_take(sm, entry_of(sm), &op, ret);
-    sm_lock_protect(sm, key);
+    (void)sm_lock_protect(sm, key);
     grant_put(sm, key, waiter->ticket, false);
 }
 
@@ -502,8 +514,8 @@ void sm_queue_join(struct sm *sm, const struct sm_command_queue *command, struct
         }
     } else if (!report_held(sm, command, ret)) {
         place_add(sm, command, &waiter, ret);
-    } else {
-        sm_lock_protect(sm, command->key);
+    } else if (sm_lock_protect(sm, command->key)) {
+        grant_put(sm, command->key, 0, false);
     }
     if (ret->reason == SM_DONE) {
         lease_renew(sm, command->owner);

@@ -24,6 +24,7 @@
 #include "api/warning.h"
 #include "base/assert.h"
 #include "base/net/http_status.h"
+#include "base/net/local_proxy.h"
 #include "base/text/lock_advice.h"
 #include "base/text/parse.h"
 #include "statemachine/command.h"
@@ -373,6 +374,11 @@ static void write_finish(struct api_call *call, const struct sm_result *result,
         char etag[KV_ETAG_SIZE];
         kv_etag_format(result->modify_index, call->written_hash, etag);
         http_response_header(response, "ETag", etag);
+    }
+    /* Without this index, the session's next acquire would first be taken for a late copy. */
+    if (call->parameters.release != NULL &&
+        http_request_header(call->request, PROXY_HEADER) != NULL) {
+        http_response_header_u64(response, PROXY_QUEUE_HEADER, result->index);
     }
     if (result->fence > 0) {
         http_response_header_u64(response, "X-Raftkv-Fence", result->fence);

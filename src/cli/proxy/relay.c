@@ -420,6 +420,12 @@ static bool waits_on(struct relay *relay, const struct proxy_answer *answer)
 
 static void answer_deliver(struct relay *relay, struct proxy_answer *answer)
 {
+    const uint64_t released =
+        relay->request.is_write ? proxy_answer_number(answer, PROXY_QUEUE_HEADER) : 0;
+
+    if (released != 0) {
+        relay->proxy->queue_index = released;
+    }
     if (relay_best_health(relay) == PROXY_READY) {
         proxy_lookups_note_ready(&relay->proxy->lookups);
     }

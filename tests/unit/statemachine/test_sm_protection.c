@@ -163,6 +163,20 @@ START_TEST(pause_postpones_its_sessions_but_not_beyond_a_renewal)
     ck_assert(session_exists(2));
 }
 
+/* As raftkv lock --try does. */
+START_TEST(release_keeps_the_value_of_a_lock_that_was_protected_later)
+{
+    struct sm_kv_entry entry;
+
+    level_set(RK_FEATURE_LEVEL_MAX);
+    ck_assert(lock_do(SM_KV_LOCK, "a/k", "value", 1).accepted);
+    join(1);
+    ck_assert(lock_do(SM_KV_UNLOCK, "a/k", "", 1).accepted);
+    ck_assert(get_key("a/k", &entry));
+    ck_assert_uint_eq(entry.value.size, 5);
+}
+END_TEST
+
 TEST_SUITE(sm_protection)
 {
     tcase_add_checked_fixture(tcase, setup, state_close);
@@ -170,4 +184,5 @@ TEST_SUITE(sm_protection)
     tcase_add_loop_test(tcase, every_delete_of_a_queued_lock_starts_its_delay, 0, 7);
     tcase_add_loop_test(tcase, other_locks_are_deleted_as_in_consul, 0, 3);
     tcase_add_test(tcase, pause_postpones_its_sessions_but_not_beyond_a_renewal);
+    tcase_add_test(tcase, release_keeps_the_value_of_a_lock_that_was_protected_later);
 }

@@ -447,8 +447,10 @@ START_TEST(late_copy_takes_no_lock_after_a_release)
     release("k", 1);
     reload();
     ck_assert_int_eq(join_after(10, 1, false).reason, SM_STALE_INDEX);
+    ck_assert_int_eq(join_after(25, taken.index, false).reason,
+                     SM_STALE_INDEX); /* an overlapping one */
     ck_assert_uint_eq(holder("k"), 0);
-    ck_assert_uint_ne(join_after(30, taken.index, false).fence, 0);
+    ck_assert_uint_ne(join_after(30, last_index, false).fence, 0);
     const struct sm_command_queue late = {.ticket = 10, .after = 1};
     ck_assert_int_eq(queue_do(SM_COMMAND_QUEUE_LEAVE, "k", 1, late).reason, SM_STALE_INDEX);
     destroy(1);
