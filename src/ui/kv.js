@@ -100,7 +100,7 @@ export async function remove(key, base, message) {
   /** @type {ListedLock[]} */
   const [lock] = base && base.Session ? await (await read(`locks?prefix=${encodeURIComponent(key)}`)).json() : [];
   if (lock && lock.Key === key && lock.Protected) {
-    throw new ApiError(409, `A session holds this lock. End it on the Locks page, or run raftkv session destroy ${lock.Session}.`, false);
+    throw new ApiError(409, `A session holds this lock. End it on the Locks page, or run raftkv session destroy ${lock.Session}. Without that right, run raftkv kv delete with --cas ${versionOf(base)}.`, false);
   }
   return confirmBreak((query) => write('DELETE', `${pathOf(key)}?cas=${versionOf(base)}${query && `&${query}`}`, undefined, message));
 }

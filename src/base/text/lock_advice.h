@@ -5,6 +5,6 @@
 /* A printf format that takes the holder's session ID. */
 #define LOCK_ADVICE                                                                              \
     "a session holds the key's lock; to end it, run `raftkv session destroy %s`, or delete the " \
-    "key with cas"
+    "key with its ModifyIndex as cas (--cas INDEX)"
 
 #endif

@@ -204,8 +204,10 @@ static enum lock_answer turn_take(struct waiting *waiting)
     struct lock *lock = &waiting->lock;
     const enum lock_answer answer = lock_queue_take(&waiting->queue, lock, waiting->until_ms);
 
-    if (answer != LOCK_YES || !lock_queue_is_used(&waiting->queue) ||
-        rk_boottime_ms() < waiting->queue.sent_ms + LOCK_DELAY_MS) {
+    if (answer == LOCK_YES && !lock_queue_is_used(&waiting->queue)) {
+        return lock_protect(lock);
+    }
+    if (answer != LOCK_YES || rk_boottime_ms() < waiting->queue.sent_ms + LOCK_DELAY_MS) {
         return answer;
     }
     lock->index = 0;
@@ -383,12 +385,17 @@ static int lock_run(struct waiting *waiting, const char *variable, char **argv)
         result = lock_await(waiting);
         lock_queue_leave(&waiting->queue);
         timer_set(waiting, result == CLI_DONE ? 0 : rk_boottime_ms() + OVERTIME_MS);
-        result = result == CLI_DONE ? command_run(waiting, variable, argv) : result;
+        const bool was_held = result == CLI_DONE;
+        result = was_held ? command_run(waiting, variable, argv) : result;
         if (!waiting->is_unguarded && !lock_give_back(&waiting->lock)) {
-            fprintf(waiting->cli->err,
-                    "raftkv: lock: could not release %s; it will be released when its session "
-                    "expires\n",
-                    waiting->lock.name);
+            fprintf(
+                waiting->cli->err,
+                was_held
+                    ? "raftkv: lock: could not release %s; it will be released when its session "
+                      "expires\n"
+                    : "raftkv: lock: the command was not run; its session for %s could not be "
+                      "ended, and will expire\n",
+                waiting->lock.name);
         }
     }
     return result;

@@ -336,7 +336,6 @@ enum lock_answer lock_protect(struct lock *lock)
 {
     struct client_response *response = &lock->call.response;
     char fence[24];
-    char state[16];
     struct rk_buf headers;
     uint64_t index = 0;
 
@@ -347,11 +346,10 @@ enum lock_answer lock_protect(struct lock *lock)
     response->headers = &headers;
     const enum lock_answer answer = lock_send(lock);
     client_header(response, "X-Raftkv-Fence:", fence, sizeof(fence));
-    client_header(response, "X-Raftkv-Queue:", state, sizeof(state));
     response->headers = NULL;
     rk_buf_done(&headers);
     if (answer == LOCK_YES && rk_parse_u64(fence, &index) != RK_OK) {
-        return strcmp(state, "unavailable") == 0 ? LOCK_YES : LOCK_NO;
+        return LOCK_NO;
     }
     lock->fence = rk_max_u64(lock->fence, index);
     return answer == LOCK_REFUSED ? LOCK_YES : answer;

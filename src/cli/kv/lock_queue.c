@@ -15,7 +15,7 @@ enum {
     /* A probe every 2 s that times out after 2 s finds a silent node well before the place lapses. */
     PROBE_MS = 2000,
     PROBE_WAIT_MS = 1000,
-    RETRY_MS = 5000, /* between attempts to use a queue that was unavailable */
+    RETRY_MS = 5000, /* between attempts to use a queue that has refused the session */
     REST_MS = 50,    /* after a request has ended early */
 };
 
@@ -71,17 +71,15 @@ static enum lock_answer response_take(struct lock_queue *queue, struct lock *loc
 {
     struct client_response *response = &lock->call.response;
     char fence[24];
-    char state[16];
 
     client_header(response, "X-Raftkv-Fence:", fence, sizeof(fence));
-    client_header(response, "X-Raftkv-Queue:", state, sizeof(state));
     response->headers = NULL;
     if (has_body(response, "true") && rk_parse_u64(fence, &lock->fence) == RK_OK) {
         lock_queue_leave(queue);
         lock->may_lack_flags = true;
         return LOCK_YES;
     }
-    if (has_body(response, "false") && strcmp(state, "unavailable") != 0) {
+    if (has_body(response, "false")) {
         (void)lock_rest(lock, REST_MS);
         return LOCK_NO;
     }

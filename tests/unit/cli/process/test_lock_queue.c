@@ -31,13 +31,11 @@ START_TEST(waiter_stays_in_the_queue_through_failures)
 }
 END_TEST
 
-START_TEST(unavailable_queue_is_replaced_without_a_warning)
+START_TEST(refusing_queue_is_replaced_without_a_warning)
 {
     struct http_stub *node = lock_node_start((const struct rule[]){
         {.part = "PUT /v1/locks/",
-         .answer =
-             "HTTP/1.1 200 OK\r\nX-Raftkv-Warning: no queue\r\nX-Raftkv-Queue: unavailable\r\n"
-             "Connection: close\r\n\r\nfalse"},
+         .answer = "HTTP/1.1 413 Full\r\nConnection: close\r\n\r\nthe store is full"},
         {.part = "?index=0&", .answer = NO_KEY, .times = 1},
         {.part = NULL}});
 
@@ -45,6 +43,7 @@ START_TEST(unavailable_queue_is_replaced_without_a_warning)
                      CLI_DONE);
     ck_assert_str_eq(err_text, "");
     lock_node_stop(node);
+    ck_assert_contains(requests, "&queue=1ms"); /* to protect the lock */
 }
 END_TEST
 
@@ -180,7 +179,7 @@ END_TEST
 TEST_SUITE(lock_queue)
 {
     tcase_add_test(tcase, waiter_stays_in_the_queue_through_failures);
-    tcase_add_test(tcase, unavailable_queue_is_replaced_without_a_warning);
+    tcase_add_test(tcase, refusing_queue_is_replaced_without_a_warning);
     tcase_add_test(tcase, waiter_in_the_queue_gives_up_when_its_session_is_destroyed);
     tcase_add_test(tcase, command_does_not_start_on_an_old_grant);
     tcase_add_loop_test(tcase, try_says_what_is_in_the_way_and_overtakes_nobody, 0,
