@@ -1,8 +1,6 @@
-/* check_owner.c -- decides what happens when a registration uses the ID of another instance's check.
- *
- * Check IDs are unique on a node, so the check moves. Its former instance would then count as healthy whatever its state. */
+#include "registry/check_owner.h"
+
 #include "base/equal.h"
-#include "registry/internal.h"
 #include "registry/life.h"
 #include "registry/mark.h"
 
@@ -19,30 +17,39 @@ static struct rk_bytes service_name(const struct registry_root *root,
     return exists ? registry_text(&instance.record, REGISTRY_SERVICE_NAME) : REGISTRY_BYTES("");
 }
 
-bool registry_check_owner_find(const struct registry_root *root,
-                               const struct registry_registration *it, struct rk_bytes id,
-                               struct rk_bytes taker, struct registry_item *ret)
+static bool is_dead(const struct registry_root *root, const struct registry_item *instance,
+                    uint64_t time_ms)
 {
-    struct registry_item check;
-
-    if (!it->guards_checks || it->adds_only ||
-        !registry_get(root, REGISTRY_CHECK, it->node, id, &check)) {
-        return false;
-    }
-    const struct rk_bytes owner = registry_text(&check.record, REGISTRY_CHECK_SERVICE_ID);
-    return owner.size > 0 && !rk_bytes_equal(owner, taker) &&
-           registry_get(root, REGISTRY_SERVICE, it->node, owner, ret);
+    return registry_fate_of(root, instance, time_ms) != REGISTRY_STAYS ||
+           registry_has_mark(root, instance->node, instance->id, REGISTRY_MARK_DEAD) ||
+           registry_has_mark(root, instance->node, instance->id, REGISTRY_MARK_REPLACED);
 }
 
-/* A dead instance must not keep a new container or machine at its address from registering. */
-bool registry_check_may_move(const struct registry_root *root,
-                             const struct registry_registration *it,
-                             const struct registry_item *owner, struct rk_bytes taker)
+enum registry_move registry_check_move(const struct registry_root *root,
+                                       const struct registry_registration *it, struct rk_bytes id,
+                                       const struct registry_record *check,
+                                       struct registry_item *ret_owner)
 {
-    return rk_bytes_equal(service_name(root, it, owner->id), service_name(root, it, taker)) ||
-           registry_fate_of(root, owner, it->time_ms) != REGISTRY_STAYS ||
-           registry_has_mark(root, owner->node, owner->id, REGISTRY_MARK_DEAD) ||
-           registry_has_mark(root, owner->node, owner->id, REGISTRY_MARK_REPLACED);
+    const struct rk_bytes taker = registry_text(check, REGISTRY_CHECK_SERVICE_ID);
+    struct registry_item old;
+
+    if (!it->guards_checks || it->adds_only ||
+        !registry_get(root, REGISTRY_CHECK, it->node, id, &old)) {
+        return REGISTRY_MOVE_NONE;
+    }
+    const struct rk_bytes owner = registry_text(&old.record, REGISTRY_CHECK_SERVICE_ID);
+    if (rk_bytes_equal(owner, taker)) {
+        return REGISTRY_MOVE_NONE;
+    }
+    if (owner.size == 0 || !registry_get(root, REGISTRY_SERVICE, it->node, owner, ret_owner)) {
+        ret_owner->id = owner;
+        return REGISTRY_MOVE_REFUSED;
+    }
+    /* A dead instance must not keep a new container or machine at its address from registering. */
+    return rk_bytes_equal(service_name(root, it, owner), service_name(root, it, taker)) ||
+                   is_dead(root, ret_owner, it->time_ms)
+               ? REGISTRY_MOVE_ALLOWED
+               : REGISTRY_MOVE_REFUSED;
 }
 
 bool registry_checks_overlap(const struct registry_registration *it, struct rk_bytes *ret_id)

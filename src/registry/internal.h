@@ -25,16 +25,6 @@ bool registry_may_register(const struct registry *registry,
                            const struct registry_registration *registration,
                            struct registry_fault *ret_fault);
 
-/* check_owner.c: finds the instance that would lose the check `id` to the instance `taker`, or to the node if that is empty. */
-bool registry_check_owner_find(const struct registry_root *root,
-                               const struct registry_registration *it, struct rk_bytes id,
-                               struct rk_bytes taker, struct registry_item *ret);
-bool registry_check_may_move(const struct registry_root *root,
-                             const struct registry_registration *it,
-                             const struct registry_item *owner, struct rk_bytes taker);
-/* Finds a check ID that an instance and its sidecar both use. */
-bool registry_checks_overlap(const struct registry_registration *it, struct rk_bytes *ret_id);
-
 /* mark.c: removes the instance's REGISTRY_MARK_UNCHECKED, if it has one. */
 void registry_unchecked_mark_remove(struct registry *registry, raft_index index,
                                     struct rk_bytes node, struct rk_bytes instance);

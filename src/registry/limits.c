@@ -1,5 +1,6 @@
 /* limits.c -- validates a registration's references and limits. */
 #include "base/assert.h"
+#include "registry/check_owner.h"
 #include "registry/internal.h"
 
 static const struct rk_bytes nothing = {.data = NULL, .size = 0};
@@ -70,8 +71,8 @@ static bool check_each(const struct registry *registry,
         if (service.size > 0 && !service_exists(registry, registration, service)) {
             return refuse(ret_fault, REGISTRY_SERVICE_UNKNOWN);
         }
-        if (registry_check_owner_find(&root, registration, ret_fault->check, service, &owner) &&
-            !registry_check_may_move(&root, registration, &owner, service)) {
+        if (registry_check_move(&root, registration, ret_fault->check, &record, &owner) ==
+            REGISTRY_MOVE_REFUSED) {
             ret_fault->service = owner.id;
             return refuse(ret_fault, REGISTRY_CHECK_TAKEN);
         }

@@ -4,6 +4,7 @@
 #include "base/net/local_proxy.h"
 #include "base/time_units.h"
 #include "registry/internal.h"
+#include "registry/life.h"
 
 enum { MARK_TTL_MS = 60000 };
 
@@ -18,9 +19,10 @@ static const struct {
     [REGISTRY_MARK_REPLACED] = {PROXY_REPLACED_CHECK, "Replaced machine",
                                 "The host has another address or is another machine, and this "
                                 "instance has not registered from there."},
-    [REGISTRY_MARK_UNCHECKED] = {"_raftkv_unchecked:", "Lost check",
-                                 "Another instance has taken the ID of one of this instance's "
-                                 "checks. Register it again with a check ID of its own."},
+    [REGISTRY_MARK_UNCHECKED] =
+        {"_raftkv_unchecked:", "Lost check",
+         "Another instance has taken the ID of one of this instance's "
+         "checks. Give it a check with an ID of its own, or deregister it."},
 };
 
 static void id_write(struct rk_buf *id, struct rk_bytes instance, enum registry_mark mark)
@@ -101,6 +103,7 @@ void registry_mark_put(struct rk_buf *checks, const struct registry_root *root,
     struct rk_buf record;
     struct registry_writer writer = {.kind = REGISTRY_CHECK, .buf = &record};
     const bool is_unchecked = mark == REGISTRY_MARK_UNCHECKED; /* it replaces a check */
+    const bool has_expired = !is_unchecked || registry_life_of(root, instance).has_failed;
     uint64_t deadline_ns = 0;
 
     if ((checks_survey(root, instance, &deadline_ns) >= REGISTRY_CHECKS_MAX && !is_unchecked) ||
@@ -114,10 +117,10 @@ void registry_mark_put(struct rk_buf *checks, const struct registry_root *root,
         registry_put_text(&writer, REGISTRY_CHECK_NOTES, rk_bytes_of(marks[mark].notes)) &&
         registry_put_text(
             &writer, REGISTRY_CHECK_OUTPUT,
-            rk_bytes_of(is_unchecked ? marks[mark].notes : REGISTRY_TTL_EXPIRED_TEXT)) &&
+            rk_bytes_of(has_expired ? REGISTRY_TTL_EXPIRED_TEXT : marks[mark].notes)) &&
         registry_put_text(&writer, REGISTRY_CHECK_SERVICE_ID, instance->id) &&
         registry_put_number(&writer, REGISTRY_CHECK_TTL,
-                            is_unchecked ? 0 : (uint64_t)MARK_TTL_MS * NS_PER_MS) &&
+                            has_expired ? (uint64_t)MARK_TTL_MS * NS_PER_MS : 0) &&
         registry_put_number(&writer, REGISTRY_CHECK_DEREGISTER_AFTER,
                             is_unchecked ? deadline_ns : 0) &&
         registry_put_text(&writer, REGISTRY_CHECK_LOCAL_TO, local_to)) {

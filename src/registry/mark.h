@@ -1,8 +1,8 @@
 /* mark.h -- critical checks that keep the instances of a machine that is gone out of lookups.
  *
  * Whatever gets the machine's address would otherwise make their checks pass again. A mark is an expired TTL check, so its
- * instance is deregistered like any other of a dead machine. REGISTRY_MARK_UNCHECKED has no TTL, because it is no evidence of
- * a failure. Registering the instance again removes the mark.
+ * instance is deregistered like any other of a dead machine. REGISTRY_MARK_UNCHECKED is one only if the instance had failed
+ * before, because losing a check is no evidence of that. Registering the instance again removes the mark.
  *
  * Thread: any thread that holds the root. */
 #ifndef RK_REGISTRY_MARK_H

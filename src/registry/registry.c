@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "base/equal.h"
+#include "registry/check_owner.h"
 #include "registry/internal.h"
 #include "registry/mark.h"
 
@@ -104,17 +105,22 @@ static void check_take(struct registry *registry, raft_index index, struct regis
 {
     const struct registry_root root = registry_view(registry);
     struct registry_record record;
-    struct registry_item owner;
+    struct registry_item item;
     struct rk_buf mark;
     const bool is_legal = registry_record_read(REGISTRY_CHECK, bytes, &record);
 
     RK_ASSERT(is_legal);
-    const struct rk_bytes taker = registry_text(&record, REGISTRY_CHECK_SERVICE_ID);
+    const bool is_moved = registry_check_move(&root, &it, id, &record, &item) != REGISTRY_MOVE_NONE;
     rk_buf_init(&mark, REGISTRY_MARKS_SIZE_MAX);
-    if (registry_check_owner_find(&root, &it, id, taker, &owner)) {
-        registry_mark_put(&mark, &root, &owner, REGISTRY_MARK_UNCHECKED, REGISTRY_BYTES(""));
+    if (is_moved) {
+        registry_mark_put(&mark, &root, &item, REGISTRY_MARK_UNCHECKED, REGISTRY_BYTES(""));
         it.keeps_status = false;
-        registry_unchecked_mark_remove(registry, index, it.node, taker);
+    }
+    /* The IDs of marks and of maintenance begin with an underscore. They do not replace a lost check. */
+    if (it.guards_checks && *id.data != '_' &&
+        (is_moved || !registry_get(&root, REGISTRY_CHECK, it.node, id, &item))) {
+        registry_unchecked_mark_remove(registry, index, it.node,
+                                       registry_text(&record, REGISTRY_CHECK_SERVICE_ID));
     }
     check_put(registry, index, &it, id, bytes);
     struct rk_bytes rest = rk_buf_bytes(&mark);

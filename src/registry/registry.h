@@ -70,7 +70,7 @@ struct registry_registration {
     bool keeps_status;      /* existing checks keep their status and output */
     bool adds_only;         /* existing checks are left unchanged */
     bool replaces_checks;   /* remove the instance's other checks */
-    bool guards_checks;     /* the rules of check_owner.c apply */
+    bool guards_checks;     /* the rules of check_owner.h apply */
 };
 
 /* A part is encoded as a u32 size followed by the bytes. */
@@ -86,7 +86,7 @@ enum registry_refusal {
     REGISTRY_NODE_UNKNOWN,
     REGISTRY_SERVICE_UNKNOWN, /* `check` refers to the missing instance `service` */
     REGISTRY_TOO_MANY,        /* one of the limits above would be exceeded */
-    REGISTRY_CHECK_TAKEN,     /* `check` belongs to the instance `service` */
+    REGISTRY_CHECK_TAKEN,     /* `check` belongs to the instance `service`, or to the node */
 };
 struct registry_fault {
     enum registry_refusal refusal;

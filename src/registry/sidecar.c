@@ -1,6 +1,7 @@
 #include "registry/sidecar.h"
 
 #include "base/assert.h"
+#include "registry/check_owner.h"
 #include "registry/internal.h"
 
 struct registry_registration registry_sidecar_of(const struct registry_registration *registration)

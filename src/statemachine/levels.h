@@ -23,7 +23,7 @@ enum {
     SM_INCONCLUSIVE_LEVEL = 12, /* a rollout can pause for lack of evidence */
     SM_QUEUES_LEVEL = 14,       /* sessions wait for locks in queues */
     SM_LIFE_LEVEL =
-        15, /* the rules of registry/life.h and check_owner.c, and host checks for removed members */
+        15, /* the rules of registry/life.h and check_owner.h, and host checks for removed members */
 };
 
 struct sm_rules {

@@ -129,8 +129,8 @@ bool agent_address_default(const struct api_call *call, struct registration *reg
         rk_buf_printf(
             &registration->response->body,
             "Missing Address: this request came through the proxy or load balancer at %s, "
-            "and the instance would get that address. Give the instance an Address, or "
-            "add the balancer to trusted-proxies",
+            "and the instance would get that address. Add the balancer to trusted-proxies, or "
+            "give the instance an Address and list the targets of its checks in check-targets",
             balancer);
         return false;
     }

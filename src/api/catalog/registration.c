@@ -557,12 +557,19 @@ static void check_refused(const struct sm_result *result, struct http_response *
         answer_text_begin(response, 500);
         rk_buf_printf(&response->body, "Unknown service ID '%s' for check ID '%.*s'", instance,
                       check_size, check);
+        return;
+    }
+    answer_text_begin(response, HTTP_STATUS_CONFLICT);
+    if (*instance == '\0') {
+        rk_buf_printf(&response->body,
+                      "Check ID '%.*s' belongs to the host itself. Choose another ID, or "
+                      "deregister that check first",
+                      check_size, check);
     } else {
-        answer_text_begin(response, HTTP_STATUS_CONFLICT);
         rk_buf_printf(&response->body,
                       "Check ID '%.*s' belongs to the instance '%s', which would lose its check. "
-                      "Check IDs are unique on a host: choose another, or omit it. If you mean to "
-                      "move the check, deregister it first.",
+                      "Choose another ID, or omit it. To replace that instance, deregister the "
+                      "instance first",
                       check_size, check, instance);
     }
 }

@@ -6,7 +6,9 @@
 #include "api/propose.h"
 #include "api/warning.h"
 #include "base/equal.h"
+#include "base/feature_levels.h"
 #include "base/net/origin.h"
+#include "registry/check_owner.h"
 
 /* An instance without an address has that of its host. */
 static struct rk_bytes address_of(const struct registry_record *service, struct rk_bytes of_host)
@@ -44,12 +46,35 @@ static bool replaces_another(const struct sm_root *root, const struct registry_r
            !rk_host_equal(address_of(&old.record, of_host), address_of(&service, of_host));
 }
 
+static bool takes_check(const struct sm_root *root, struct registry_registration it)
+{
+    struct registry_record check;
+    struct registry_item owner;
+    struct rk_bytes id;
+    struct rk_bytes bytes;
+
+    it.guards_checks = root->feature_level >= RK_FEATURE_LEVEL_MAX;
+    it.time_ms = root->time_ms;
+    for (struct rk_bytes rest = it.checks; registry_check_next(&rest, &id, &bytes) &&
+                                           registry_record_read(REGISTRY_CHECK, bytes, &check);) {
+        if (registry_check_move(&root->registry, &it, id, &check, &owner) ==
+            REGISTRY_MOVE_ALLOWED) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool replacement_warn(struct api_call *call, const struct registration *registration,
                       const struct sm_command *command)
 {
     const bool has_proxy_as_host = !registration->is_of_catalog && call->parameters.host == NULL &&
                                    caller_is_behind_unlisted_proxy(call);
 
+    if (takes_check(call->root, command->registration) && propose_is_authorized(call, command)) {
+        warning_add(call, "this registration takes the check of another instance, which leaves "
+                          "lookups: give each check its own ID");
+    }
     if (registration->service_id.size == 0 ||
         !(has_proxy_as_host || registration->has_default_id) ||
         !replaces_another(call->root, &command->registration, registration->origin)) {

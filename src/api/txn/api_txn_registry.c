@@ -232,6 +232,9 @@ void txn_registered_what(struct rk_buf *what, const struct txn_op *op,
         rk_buf_append_text(what, ", index is stale");
     } else if (error->reason == SM_KEY_EXISTS) {
         rk_buf_append_text(what, REGISTRATION_NAME_RESERVED);
+    } else if (error->reason == SM_CHECK_TAKEN) {
+        name_append(what, op);
+        rk_buf_append_text(what, " has another ServiceID; to move it, delete it first");
     } else if (error->reason == SM_TOO_MANY_SERVICES) {
         rk_buf_append_text(what, "Too many services or checks");
     } else if (error->reason == SM_RESULT_TOO_LARGE) {

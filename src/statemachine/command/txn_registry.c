@@ -8,6 +8,7 @@
 #include "registry/names.h"
 #include "statemachine/catalog.h"
 #include "statemachine/command/txn_check.h"
+#include "statemachine/levels.h"
 #include "statemachine/lookup.h"
 
 static const struct rk_bytes nothing = {.data = NULL, .size = 0};
@@ -353,6 +354,11 @@ static enum sm_reason set_check(struct txn_registry *registry, const struct sm_k
 
     if (!before->exists && !has_room(registry, row.kind, op->key)) {
         return SM_TOO_MANY_SERVICES;
+    }
+    /* See registry/check_owner.h. A transaction that means to move a check can delete it first. */
+    if (before->exists && is_newcomer(row.kind, before, op->value) &&
+        registry->root->feature_level >= SM_LIFE_LEVEL) {
+        return SM_CHECK_TAKEN;
     }
     if (row.kind != REGISTRY_NODE) {
         const enum sm_reason reason =

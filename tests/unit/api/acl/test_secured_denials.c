@@ -135,6 +135,12 @@ START_TEST(owner_of_a_check_is_named_only_to_those_who_may_write_it)
     secured_expect(
         secured_token(RULE("service", "web", "write") RULE("service", "db", "write")).text, request,
         body, 409, "first-db");
+
+    secured_do("PUT agent/check/deregister/up?node=box", "");
+    secured_do("PUT agent/check/register?node=box", "{'Name':'up','TTL':'1h'}");
+    secured_expect(secured_token(RULE("service", "web", "write")).text, request, body, 403,
+                   "node:write");
+    secured_expect(ROOT_SECRET, request, body, 409, "the host itself");
 }
 END_TEST
 

@@ -69,10 +69,6 @@ static const struct request writes[] = {
      {WRITE("service", "web"), WRITE("service", "db")},
      NULL},
     {REGISTER,
-     "{'Name':'web','Check':{'CheckID':'disk','TTL':'1h'}}",
-     {WRITE("service", "web"), WRITE("node", "host")},
-     NULL},
-    {REGISTER,
      "{'Name':'web','Connect':{'SidecarService':{}}}",
      {WRITE("service", "web"), WRITE("service", "web-sidecar-proxy")},
      NULL},
@@ -149,7 +145,8 @@ static const struct request writes[] = {
     {"PUT txn", SERVICE_OP("set", "db1"), {WRITE("service", "web"), WRITE("service", "db")}, NULL},
     {"PUT txn", SERVICE_OP("delete", "db1"), {WRITE("service", "db")}, NULL},
     {"PUT txn", CHECK_OP("get", "up"), {READ("node", "host"), READ("service", "db")}, "'up'"},
-    {"PUT txn", CHECK_OP("set", "up"), {WRITE("node", "host"), WRITE("service", "db")}, NULL},
+    {"PUT txn", CHECK_OP("set", "disk"), {WRITE("node", "host")}, NULL},
+    {"PUT txn", CHECK_OP("set", "up','ServiceID':'db1"), {WRITE("service", "db")}, NULL},
     {"PUT txn", CHECK_OP("delete", "up"), {WRITE("service", "db")}, NULL},
 };
 

@@ -40,6 +40,45 @@ START_TEST(check_of_another_service_cannot_be_taken)
 }
 END_TEST
 
+START_TEST(check_of_the_host_cannot_be_taken)
+{
+    ck_assert_uint_eq(add("web", "old", 80, "`TTL`:`1h`,`Status`:`passing`"), 200);
+    ck_assert_uint_eq(
+        put("/v1/agent/check/register?node=h", quoted("{`Name`:`health`,`TTL`:`1h`}"))->status,
+        200);
+    ck_assert_uint_eq(add("db", "new", 81, CHECK), 409);
+    ck_assert(!is_offered("old"));
+}
+END_TEST
+
+START_TEST(transaction_moves_a_check_only_after_deleting_it)
+{
+    const char *const set = "{`Check`:{`Verb`:`set`,`Check`:{`Node`:`h`,`CheckID`:`health`,`Name`:`"
+                            "h`,`ServiceID`:`new`}}}";
+
+    ck_assert_uint_eq(add("web", "old", 80, CHECK), 200);
+    ck_assert_uint_eq(add("db", "new", 81, "`TTL`:`1h`"), 200);
+    ck_assert_uint_eq(put("/v1/txn", quoted("[%s]", set))->status, 409);
+    ck_assert_ptr_nonnull(strstr(harness.answer.body, "delete it first"));
+    ck_assert(!is_offered("old"));
+    ck_assert_uint_eq(
+        put("/v1/txn",
+            quoted("[{`Check`:{`Verb`:`delete`,`Check`:{`Node`:`h`,`CheckID`:`health`}}},%s]", set))
+            ->status,
+        200);
+}
+END_TEST
+
+START_TEST(successor_that_takes_the_check_still_displaces_a_dead_instance)
+{
+    ck_assert_uint_eq(add("web", "old", 80, CHECK ",`Status`:`passing`"), 200);
+    ck_assert_uint_eq(put("/v1/agent/check/fail/health?node=h&note=TTL+expired", "")->status, 200);
+    harness.time_ms += 1000;
+    ck_assert_uint_eq(add("web", "new", 80, CHECK), 200);
+    ck_assert(!get_has("/v1/health/service/web", "old"));
+}
+END_TEST
+
 START_TEST(sidecar_cannot_share_a_check_with_its_instance)
 {
     ck_assert_uint_eq(put(REGISTER, quoted("{`Name`:`web`,`Check`:{" CHECK "},"
@@ -74,10 +113,15 @@ START_TEST(instance_that_loses_its_check_leaves_lookups_until_it_registers_again
 }
 END_TEST
 
-START_TEST(check_that_is_taken_back_moves_the_mark)
+START_TEST(instance_returns_with_its_check)
 {
     ck_assert_uint_eq(add("web", "old", 80, CHECK), 200);
     ck_assert_uint_eq(add("web", "new", 81, CHECK), 200);
+    ck_assert_ptr_nonnull(
+        strstr(header("X-Raftkv-Warning"), "takes the check of another instance"));
+    if (_i == 1) { /* a deployment that is rolled back */
+        ck_assert_uint_eq(put("/v1/agent/service/deregister/new?node=h", "")->status, 200);
+    }
     ck_assert_uint_eq(
         put("/v1/agent/check/register?node=h",
             quoted("{`Name`:`health`,`ServiceID`:`old`,`TTL`:`1h`,`Status`:`passing`}"))
@@ -130,7 +174,10 @@ TEST_SUITE(api_check_ids)
     tcase_add_test(tcase, instance_keeps_its_check_when_it_changes_its_service);
     tcase_add_loop_test(
         tcase, instance_that_loses_its_check_leaves_lookups_until_it_registers_again, 0, 2);
-    tcase_add_test(tcase, check_that_is_taken_back_moves_the_mark);
+    tcase_add_loop_test(tcase, instance_returns_with_its_check, 0, 2);
+    tcase_add_test(tcase, check_of_the_host_cannot_be_taken);
+    tcase_add_test(tcase, transaction_moves_a_check_only_after_deleting_it);
+    tcase_add_test(tcase, successor_that_takes_the_check_still_displaces_a_dead_instance);
     tcase_add_test(tcase, mark_keeps_the_deadline_of_the_lost_check);
     tcase_add_test(tcase, dead_instance_does_not_keep_another_service_out);
     tcase_add_test(tcase, stored_logs_of_level_14_move_the_check);

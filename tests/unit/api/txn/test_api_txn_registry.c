@@ -149,6 +149,7 @@ START_TEST(check_that_moves_to_a_full_instance_is_refused)
 {
     char body[256];
 
+    harness_set_level(14); /* later levels refuse every move */
     txn(ALL, 200, "\"Errors\":null");
     for (int i = 1; i < 64; i++) {
         (void)snprintf(
