@@ -250,12 +250,15 @@ static bool removal_judge(const struct proxy_comparison *comparison, struct prox
 }
 
 /* Operators usually set maintenance at a member. A drain that the address had from the start is that of an earlier machine,
- * and must not follow this one to its name. */
+ * and must not follow this one to its name. The listing of a name includes such a drain too. */
 static void maintenance_learn(struct proxy_store *store, const struct proxy_view *view,
-                              uint64_t now_ms)
+                              const char *name, uint64_t now_ms)
 {
+    const json_t *drain = json_object_get(view->checks.items, REGISTRY_NODE_MAINTENANCE);
     const bool learns_of_machine =
-        *view->token == '\0' && (!store->is_by_address || store->was_address_undrained);
+        *view->token == '\0' &&
+        (store->is_by_address ? store->was_address_undrained
+                              : strcmp(reply_text(drain, "Node"), name) == 0);
     const char *id = NULL;
     json_t *check = NULL;
 
@@ -287,7 +290,7 @@ static void maintenance_learn(struct proxy_store *store, const struct proxy_view
 }
 
 bool proxy_comparison_judge(const struct proxy_comparison *comparison, struct proxy_store *store,
-                            uint64_t now_ms)
+                            const char *name, uint64_t now_ms)
 {
     bool has_lost = false;
 
@@ -309,7 +312,7 @@ bool proxy_comparison_judge(const struct proxy_comparison *comparison, struct pr
         }
     }
     for (uint32_t i = 0; i < comparison->count; i++) {
-        maintenance_learn(store, &comparison->views[i], now_ms);
+        maintenance_learn(store, &comparison->views[i], name, now_ms);
     }
     const json_t *checks = comparison->views[0].checks.items;
     store->was_address_undrained |=

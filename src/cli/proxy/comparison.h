@@ -45,8 +45,8 @@ struct proxy_view *proxy_comparison_next(struct proxy_comparison *comparison,
                                          struct proxy_store *store);
 
 /* Updates the states of the entries from a complete round, and learns new maintenance. Returns false if the round is
- * outdated and must be repeated. */
+ * outdated and must be repeated. `name` is the machine's. */
 bool proxy_comparison_judge(const struct proxy_comparison *comparison, struct proxy_store *store,
-                            uint64_t now_ms);
+                            const char *name, uint64_t now_ms);
 
 #endif

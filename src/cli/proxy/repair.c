@@ -38,7 +38,8 @@ static void view_next(struct proxy_repair *repair, uint64_t now_ms)
         repair->listing = &repair->view->checks;
         return;
     }
-    const bool is_judged = proxy_comparison_judge(&repair->comparison, store, rk_wall_ms());
+    const bool is_judged =
+        proxy_comparison_judge(&repair->comparison, store, repair->proxy->name, rk_wall_ms());
     round_end(repair, is_judged, is_judged ? now_ms + ROUND_MS : now_ms);
 }
 

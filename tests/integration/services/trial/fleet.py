@@ -101,7 +101,8 @@ class Fleet(Model):
     def has_output(self, instance, pattern):
         return any(check["ServiceID"] == instance.id and re.search(pattern, check["Output"])
                    for each in self.cluster.nodes[0].json(f"/v1/health/service/{instance.service}") or []
-                   for check in each["Checks"] if each["Node"]["Address"] == instance.addresses[-1])
+                   for check in each["Checks"]
+                   if (each["Service"]["Address"] or each["Node"]["Address"]) == instance.addresses[-1])
 
     def back_up(self):
         self.command(self.operator, f"snapshot save {self.burst}.rkb")

@@ -164,7 +164,7 @@ static bool round_step(void)
     struct proxy_view *view = proxy_comparison_next(&w.comparison, &w.store);
 
     if (view == NULL) {
-        const bool is_judged = proxy_comparison_judge(&w.comparison, &w.store, w.now_ms);
+        const bool is_judged = proxy_comparison_judge(&w.comparison, &w.store, "", w.now_ms);
         proxy_comparison_reset(&w.comparison);
         return is_judged;
     }
