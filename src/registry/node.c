@@ -11,14 +11,15 @@ static bool is_host(const struct registry_record *node)
 }
 
 /* Only a service without its own address implies that the host is at the caller's address. Other services,
- * checks and maintenance may be registered on the host's behalf from anywhere. */
+ * checks and maintenance may be registered on the host's behalf from anywhere, unless `moves_host` says otherwise. */
 static bool implies_host_address(const struct registry_registration *registration)
 {
     struct registry_record service;
 
-    return registration->service_id.size > 0 &&
-           registry_record_read(REGISTRY_SERVICE, registration->service_record, &service) &&
-           registry_text(&service, REGISTRY_SERVICE_ADDRESS).size == 0;
+    return registration->moves_host ||
+           (registration->service_id.size > 0 &&
+            registry_record_read(REGISTRY_SERVICE, registration->service_record, &service) &&
+            registry_text(&service, REGISTRY_SERVICE_ADDRESS).size == 0);
 }
 
 /* Returns true to keep the old row. An explicitly registered node is never replaced by an implicit host. */

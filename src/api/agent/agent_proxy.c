@@ -9,6 +9,7 @@
 #include "api/propose.h"
 #include "api/readable.h"
 #include "base/equal.h"
+#include "base/feature_levels.h"
 #include "base/le.h"
 #include "base/net/local_proxy.h"
 #include "registry/mark.h"
@@ -170,6 +171,13 @@ bool agent_proxy_replaces(const struct api_call *call, struct registration *regi
         }
     }
     return true;
+}
+
+bool agent_proxy_moves_host(const struct api_call *call, const struct caller *caller)
+{
+    return caller->is_own && call->root->feature_level >= RK_FEATURE_LEVEL_MAX &&
+           (call->access == NULL ||
+            acl_allows(&call->access->token.rights, ACL_NODE, host_name(&caller->host), ACL_WRITE));
 }
 
 bool agent_proxy_move(const struct api_call *call, const struct caller *caller,

@@ -25,4 +25,8 @@ bool agent_proxy_replaces(const struct api_call *call, struct registration *regi
 bool agent_proxy_move(const struct api_call *call, const struct caller *caller,
                       struct registration *registration);
 
+/* Whether the registration of an instance comes through its machine's own proxy, and may set the host's address. A successor
+ * finds the instances of a dead machine by that address. */
+bool agent_proxy_moves_host(const struct api_call *call, const struct caller *caller);
+
 #endif

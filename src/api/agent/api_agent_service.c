@@ -80,6 +80,7 @@ static enum api_action service_register_begin(struct api_call *call, const struc
         const bool is_move = agent_proxy_move(call, &caller, &registration);
         const struct registry_registration options = {
             .has_node = true,
+            .moves_host = agent_proxy_moves_host(call, &caller),
             .keeps_status = !is_move,
             .replaces_checks = call->parameters.replace_existing_checks || is_move ||
                                agent_proxy_replaces(call, &registration),

@@ -3,7 +3,7 @@
  *    register                                        deregister
  *     2 u16 options: 1 has_node, 2 keeps_status,      2 u16 options: 1 must_exist
  *       4 replaces_checks, 8 adds_only,               4 u32 kind: 0 node, 1 instance, 2 check
- *       16 has a sidecar                              8 node, ID, instance that must exist
+ *       16 has a sidecar, 32 moves_host               8 node, ID, instance that must exist
  *     4 node, its record, instance, its record,
  *       [sidecar, its record, all its checks,]
  *       then check, its record, ...
@@ -32,7 +32,8 @@ enum {
     REPLACES_CHECKS = 4,
     ADDS_ONLY = 8,
     HAS_SIDECAR = 16,
-    REGISTER_OPTIONS = 31
+    MOVES_HOST = 32,
+    REGISTER_OPTIONS = 63
 };
 enum { MUST_EXIST = 1 };
 
@@ -47,7 +48,8 @@ static void register_encode(const struct sm_command *command, struct rk_buf *buf
         head, command->type,
         (uint16_t)((it->has_node ? HAS_NODE : 0) | (it->keeps_status ? KEEPS_STATUS : 0) |
                    (it->replaces_checks ? REPLACES_CHECKS : 0) | (it->adds_only ? ADDS_ONLY : 0) |
-                   (it->sidecar.id.size > 0 ? HAS_SIDECAR : 0)));
+                   (it->sidecar.id.size > 0 ? HAS_SIDECAR : 0) |
+                   (it->moves_host ? MOVES_HOST : 0)));
     rk_buf_append(buf, head, sizeof(head));
     registry_part_put(buf, it->node);
     registry_part_put(buf, it->node_record);
@@ -99,6 +101,7 @@ static enum rk_status register_decode(struct rk_bytes bytes, struct sm_command *
         .keeps_status = (options & KEEPS_STATUS) != 0,
         .replaces_checks = (options & REPLACES_CHECKS) != 0,
         .adds_only = (options & ADDS_ONLY) != 0,
+        .moves_host = (options & MOVES_HOST) != 0,
     };
 
     if (!registry_part_take(&rest, &it.node) || !registry_part_take(&rest, &it.node_record) ||

@@ -1,6 +1,7 @@
 /* The catalog routes take a machine's address for the name of its proxy. */
 #include <string.h>
 
+#include "base/net/local_proxy.h"
 #include "base/net/network.h"
 #include "support/run.h"
 #include "unit/api/acl/secured_api.h"
@@ -45,6 +46,24 @@ START_TEST(address_finds_and_removes_only_the_host_of_the_proxy)
     secured_do(DEREGISTER, BY_ADDRESS);
     secured_do(DEREGISTER, BY_ADDRESS);
     ck_assert(!has("GET catalog/services", "web") && secured_body_has("db"));
+}
+END_TEST
+
+/* An instance with an Address says nothing about its host, but the machine's own proxy does. */
+START_TEST(own_proxy_moves_its_host_if_it_may_write_it)
+{
+    static const struct http_field named = {.name = PROXY_NODE_HEADER, .value = "m"};
+    const char *const body = "{'Name':'web','Address':'db.example'}";
+    const struct uuid limited = secured_token("service `web` { policy = `write` }");
+
+    harness.peer[RK_IP_SIZE - 1]++;
+    secured_do("PUT agent/service/register?node=m", body);
+    harness.headers = &named;
+    harness.headers_count = 1;
+    secured_expect(limited.text, "PUT agent/service/register", body, 200, "");
+    ck_assert(has("GET catalog/node/m", ADDRESS));
+    secured_do("PUT agent/service/register", body);
+    ck_assert(!has("GET catalog/node/m", ADDRESS) && secured_body_has("10.0.0.10"));
 }
 END_TEST
 
@@ -180,6 +199,7 @@ TEST_SUITE(secured_alias)
 {
     tcase_add_checked_fixture(tcase, setup, secured_close);
     tcase_add_test(tcase, address_finds_and_removes_only_the_host_of_the_proxy);
+    tcase_add_test(tcase, own_proxy_moves_its_host_if_it_may_write_it);
     tcase_add_test(tcase, dead_machine_is_found_only_if_its_name_was_claimed);
     tcase_add_test(tcase, address_of_two_proxies_stands_for_neither);
     tcase_add_test(tcase, node_with_the_address_as_its_name_comes_first);
