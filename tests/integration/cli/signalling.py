@@ -1,11 +1,13 @@
-"""A supervised command gets each signal exactly once, however it was sent. The argument is a folder for the test's files."""
+"""A supervised command gets each signal exactly once, however it was sent.
+
+The argument is a folder for the test's files."""
 import os
 import pty
 import signal
 import subprocess
 import sys
 
-# Reports each signal that it gets. With an argument, it first leaves raftkv's process group, as `timeout` does.
+# Reports each signal that it gets. With an argument, it first leaves raftkv's process group, like `timeout`.
 COMMAND = """
 import os, signal, sys
 awaited = {signal.SIGHUP, signal.SIGINT, signal.SIGTERM, signal.SIGUSR1, signal.SIGUSR2}
@@ -26,7 +28,8 @@ def check(words, leaves_group):
     if pid == 0:
         for number in signal.SIGHUP, signal.SIGINT:
             signal.signal(number, signal.SIG_DFL)
-        os.execvp("raftkv", ["raftkv", *words, "--", sys.executable, "-c", COMMAND, path, *["leave"] * leaves_group])
+        command = [sys.executable, "-c", COMMAND, path, *["leave"] * leaves_group]
+        os.execvp("raftkv", ["raftkv", *words, "--", *command])
     with open(path) as report:
         guard = int(report.readline())
 

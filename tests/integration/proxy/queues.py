@@ -82,7 +82,8 @@ def test_a_wait_at_a_load_balancer_is_a_series_of_short_requests() -> None:
     with balanced(RAFTKVD, RAFTKV, "127.0.0.1:1") as (node, balancer, proxy):
         lock = Lock(node, "xy")
         waiting = {"x": lock.enter(proxy, "x"), "y": lock.enter(node, "y")}
-        wait_for("two repetitions", lambda: sum(b"queue=12000ms" in each for each in balancer.targets) > 3, 60)
+        wait_for("two repetitions",
+                 lambda: sum(b"queue=12000ms" in each for each in balancer.targets) > 3, 60)
         lock.pass_on(waiting)
 
 

@@ -110,12 +110,12 @@ END_TEST
 /* This also runs the assertion of the allowed transitions on all inputs. */
 START_TEST(false_is_reported_only_after_a_leave_or_without_a_place)
 {
-    for (unsigned step = STEP_BEGIN; step <= STEP_LEAVE; step++) {
-        for (unsigned outcome = OUTCOME_DONE; outcome <= OUTCOME_FAILED; outcome++) {
-            for (unsigned facts = 0; facts < FACTS_END; facts++) {
-                quick_assert(next_of(step, outcome, facts) != STEP_FALSE || (facts & JOINED) == 0 ||
-                             (step == STEP_LEAVE && outcome == OUTCOME_DONE));
-            }
+    const unsigned step = (unsigned)_i;
+
+    for (unsigned outcome = OUTCOME_DONE; outcome <= OUTCOME_FAILED; outcome++) {
+        for (unsigned facts = 0; facts < FACTS_END; facts++) {
+            quick_assert(next_of(step, outcome, facts) != STEP_FALSE || (facts & JOINED) == 0 ||
+                         (step == STEP_LEAVE && outcome == OUTCOME_DONE));
         }
     }
 }
@@ -124,5 +124,6 @@ END_TEST
 TEST_SUITE(queue_step)
 {
     tcase_add_loop_test(tcase, each_outcome_leads_to_its_step, 0, RK_COUNT_OF(rows));
-    tcase_add_test(tcase, false_is_reported_only_after_a_leave_or_without_a_place);
+    tcase_add_loop_test(tcase, false_is_reported_only_after_a_leave_or_without_a_place, STEP_BEGIN,
+                        STEP_LEAVE + 1);
 }

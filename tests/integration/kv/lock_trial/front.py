@@ -26,7 +26,8 @@ class Front:
             threading.Thread(target=self.relay, args=(client, node), daemon=True).start()
 
     def relay(self, client, node):
-        with contextlib.suppress(OSError), client, socket.create_connection((node.host, node.port), 2) as server:
+        address = node.host, node.port
+        with contextlib.suppress(OSError), client, socket.create_connection(address, 2) as server:
             awaits_response = False
             while ready := select.select([client, server], [], [], TIMEOUT_S)[0]:
                 if not (data := ready[0].recv(65536)):
