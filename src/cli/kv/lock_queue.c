@@ -1,11 +1,13 @@
 #include "cli/kv/lock_queue.h"
 
+#include <inttypes.h>
 #include <string.h>
 
 #include "base/clock.h"
 #include "base/min.h"
 #include "base/net/blocking_wait.h"
 #include "base/net/http_status.h"
+#include "base/net/local_proxy.h"
 #include "base/text/parse.h"
 #include "base/text/slice.h"
 #include "cli/classify.h"
@@ -51,6 +53,10 @@ static void request_send(struct lock_queue *queue, struct lock *lock, uint64_t u
     url_number(&url, "queue", queue_ms);
     rk_buf_append_text(&url, "ms");
     request.url = url_text(&url);
+    (void)snprintf(queue->header, sizeof(queue->header),
+                   PROXY_QUEUE_HEADER ": " PROXY_QUEUE_AFTER "%" PRIu64,
+                   rk_max_u64(queue->index, 1));
+    request.header = queue->header;
     memcpy(request.interrupts, lock->interrupts, sizeof(request.interrupts));
     pending_send(&queue->pending, &request);
     rk_buf_done(&url);
@@ -71,9 +77,14 @@ static enum lock_answer response_take(struct lock_queue *queue, struct lock *loc
 {
     struct client_response *response = &lock->call.response;
     char fence[24];
+    char index[24];
 
     client_header(response, "X-Raftkv-Fence:", fence, sizeof(fence));
+    client_header(response, PROXY_QUEUE_HEADER ":", index, sizeof(index));
     response->headers = NULL;
+    if (rk_parse_u64(index, &queue->index) == RK_OK && response->status == HTTP_STATUS_CONFLICT) {
+        return LOCK_NO; /* it was taken for a late copy, and the next call sends it again */
+    }
     if (has_body(response, "true") && rk_parse_u64(fence, &lock->fence) == RK_OK) {
         lock_queue_leave(queue);
         lock->may_lack_flags = true;

@@ -31,6 +31,22 @@ START_TEST(waiter_stays_in_the_queue_through_failures)
 }
 END_TEST
 
+/* Without the index, a request that a frozen node reads late would take the place, and then run out. */
+START_TEST(waiter_says_which_index_its_request_follows)
+{
+    struct http_stub *node = lock_node_start((const struct rule[]){
+        {.part = "X-Raftkv-Proxy-Queue: after 77\r\n", .answer = GRANTED},
+        {.part = "X-Raftkv-Proxy-Queue: after 1\r\n",
+         .answer = "HTTP/1.1 409 Late\r\nX-Raftkv-Proxy-Queue: 77\r\nConnection: close\r\n\r\n"},
+        {.part = NULL}});
+
+    ck_assert_int_eq(RUN("lock", "job", "--", "sh", "-c", "test \"$RAFTKV_FENCE\" = 815"),
+                     CLI_DONE);
+    lock_node_stop(node);
+    ck_assert_contains(requests, "after 1\r\n");
+}
+END_TEST
+
 START_TEST(refusing_queue_is_replaced_without_a_warning)
 {
     struct http_stub *node = lock_node_start((const struct rule[]){
@@ -179,6 +195,7 @@ END_TEST
 TEST_SUITE(lock_queue)
 {
     tcase_add_test(tcase, waiter_stays_in_the_queue_through_failures);
+    tcase_add_test(tcase, waiter_says_which_index_its_request_follows);
     tcase_add_test(tcase, refusing_queue_is_replaced_without_a_warning);
     tcase_add_test(tcase, waiter_in_the_queue_gives_up_when_its_session_is_destroyed);
     tcase_add_test(tcase, command_does_not_start_on_an_old_grant);
