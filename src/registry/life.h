@@ -23,10 +23,9 @@ enum {
 
 /* What the checks of an instance show. Each field is true if it is for any of them. */
 struct registry_life {
-    bool answers; /* a program answers a probe, with any status */
-    bool has_ttl; /* a TTL has not expired */
-    bool
-        has_failed; /* a TTL has expired, or a probe is refused or gets no response from the machine */
+    bool answers;      /* a program answers a probe, with any status */
+    bool has_ttl;      /* a TTL has not expired */
+    bool has_failed;   /* a TTL has expired, or a probe finds a closed port or a silent machine */
     bool has_deadline; /* DeregisterCriticalServiceAfter is set */
 };
 struct registry_life registry_life_of(const struct registry_root *root,

@@ -70,9 +70,8 @@ struct registry_registration {
     bool keeps_status;      /* existing checks keep their status and output */
     bool adds_only;         /* existing checks are left unchanged */
     bool replaces_checks;   /* remove the instance's other checks */
-    bool
-        moves_host; /* the host is at the address in node_record, even if the instance has its own */
-    bool guards_checks; /* the rules of check_owner.h apply */
+    bool moves_host;        /* node_record's address counts even if the instance has its own */
+    bool guards_checks;     /* the rules of check_owner.h apply */
 };
 
 /* A part is encoded as a u32 size followed by the bytes. */

@@ -22,8 +22,7 @@ enum {
     SM_EVIDENCE_LEVEL = 11,   /* rollouts need evidence of success, step back, and can be frozen */
     SM_INCONCLUSIVE_LEVEL = 12, /* a rollout can pause for lack of evidence */
     SM_QUEUES_LEVEL = 14,       /* sessions wait for locks in queues */
-    SM_LIFE_LEVEL =
-        15, /* the rules of registry/life.h and check_owner.h, and host checks for removed members */
+    SM_LIFE_LEVEL = 15,         /* registry/life.h, check_owner.h and registry_host_adopt() */
 };
 
 struct sm_rules {

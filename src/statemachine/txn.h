@@ -23,8 +23,7 @@ struct sm_txn_error {
     uint32_t op;             /* its position in the transaction */
     enum sm_reason reason;   /* not SM_DONE */
     raft_index modify_index; /* SM_INDEX_DIFFERS: the key's actual index */
-    struct rk_uuid
-        session; /* SM_SESSION_DIFFERS, a refused delete: the actual holder, or all zeros */
+    struct rk_uuid session;  /* SM_SESSION_DIFFERS or a refused delete: the holder, or all zeros */
 };
 
 /* Append one entry or error to a body. */

@@ -29,9 +29,9 @@ struct registration {
     bool has_default_id; /* the service has no ID in the JSON */
     bool is_local;       /* from a proxy that runs local checks */
     bool has_heartbeat;  /* its first check is not in the JSON */
+    /* registration_set_caller() sets these three. */
     const struct sm_root *root;
-    const struct api_options
-        *options; /* set, like `root` and `origin`, by registration_set_caller() */
+    const struct api_options *options;
     char origin[RK_ADDRESS_SIZE_MAX + 1];
 };
 

@@ -86,8 +86,7 @@ struct timed_check {
     struct check_timer *timer;
     const struct check_clock *clock;
     uint32_t reap_after_ms; /* the default for DeregisterCriticalServiceAfter; 0: never */
-    bool
-        is_reap_default; /* no setting has chosen reap_after_ms, so it applies only to dead machines */
+    bool is_reap_default;   /* no setting has chosen it, so it applies only to dead machines */
 };
 
 bool check_has_ttl(const struct registry_item *check);
