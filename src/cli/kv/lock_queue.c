@@ -106,7 +106,7 @@ static enum lock_answer response_take(struct lock_queue *queue, struct lock *loc
     }
     lock_queue_leave(queue);
     queue->retry_ms = rk_boottime_ms() + RETRY_MS;
-    return has_body(response, "false") ? LOCK_NO : lock_take(lock);
+    return lock_take(lock);
 }
 
 /* A failed read moves on to the next node. If the session already holds the lock, the response is on its way or lost. */

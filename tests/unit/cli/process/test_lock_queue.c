@@ -52,7 +52,6 @@ START_TEST(refusing_queue_is_replaced_without_a_warning)
     struct http_stub *node = lock_node_start((const struct rule[]){
         {.part = "PUT /v1/locks/",
          .answer = "HTTP/1.1 413 Full\r\nConnection: close\r\n\r\nthe store is full"},
-        {.part = "?index=0&", .answer = NO_KEY, .times = 1},
         {.part = NULL}});
 
     ck_assert_int_eq(RUN("lock", "job", "--", "sh", "-c", "test \"$RAFTKV_FENCE\" = 4711"),
