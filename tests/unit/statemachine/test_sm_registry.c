@@ -583,10 +583,12 @@ START_TEST(restore_accepts_stamps_and_drops_them)
     ck_assert(
         registry_get(&root.registry, REGISTRY_SERVICE, bytes_of("n1"), bytes_of("a"), &found));
     ck_assert_uint_gt(found.stamp_ms, 1);
-    struct sm *to = restore_into(sm_new(), &index);
-    const struct registry_root restored = sm_publish(to).registry;
+    struct sm *to = sm_new();
+    struct sm *successor = restore_into(to, &index);
+    const struct registry_root restored = sm_publish(successor).registry;
     ck_assert(registry_get(&restored, REGISTRY_SERVICE, bytes_of("n1"), bytes_of("a"), &found));
     ck_assert_uint_eq(found.stamp_ms, 0);
+    sm_free(successor);
     sm_free(to);
 }
 END_TEST
