@@ -175,7 +175,8 @@ bool agent_proxy_replaces(const struct api_call *call, struct registration *regi
 
 bool agent_proxy_moves_host(const struct api_call *call, const struct caller *caller)
 {
-    return caller->is_own && call->root->feature_level >= RK_FEATURE_LEVEL_MAX &&
+    return (caller->is_own || http_request_header(call->request, PROXY_MOVE_HEADER) != NULL) &&
+           call->root->feature_level >= RK_FEATURE_LEVEL_MAX &&
            (call->access == NULL ||
             acl_allows(&call->access->token.rights, ACL_NODE, host_name(&caller->host), ACL_WRITE));
 }

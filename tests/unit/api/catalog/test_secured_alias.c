@@ -52,17 +52,17 @@ END_TEST
 /* An instance with an Address says nothing about its host, but the machine's own proxy does. */
 START_TEST(own_proxy_moves_its_host_if_it_may_write_it)
 {
-    static const struct http_field named = {.name = PROXY_NODE_HEADER, .value = "m"};
+    static const struct http_field own[] = {{PROXY_NODE_HEADER, "m"}, {PROXY_MOVE_HEADER, "true"}};
     const char *const body = "{'Name':'web','Address':'db.example'}";
     const struct uuid limited = secured_token("service `web` { policy = `write` }");
 
     harness.peer[RK_IP_SIZE - 1]++;
     secured_do("PUT agent/service/register?node=m", body);
-    harness.headers = &named;
+    harness.headers = &own[_i];
     harness.headers_count = 1;
-    secured_expect(limited.text, "PUT agent/service/register", body, 200, "");
+    secured_expect(limited.text, "PUT agent/service/register?node=m", body, 200, "");
     ck_assert(has("GET catalog/node/m", ADDRESS));
-    secured_do("PUT agent/service/register", body);
+    secured_do("PUT agent/service/register?node=m", body);
     ck_assert(!has("GET catalog/node/m", ADDRESS) && secured_body_has("10.0.0.10"));
 }
 END_TEST
@@ -199,7 +199,7 @@ TEST_SUITE(secured_alias)
 {
     tcase_add_checked_fixture(tcase, setup, secured_close);
     tcase_add_test(tcase, address_finds_and_removes_only_the_host_of_the_proxy);
-    tcase_add_test(tcase, own_proxy_moves_its_host_if_it_may_write_it);
+    tcase_add_loop_test(tcase, own_proxy_moves_its_host_if_it_may_write_it, 0, 2);
     tcase_add_test(tcase, dead_machine_is_found_only_if_its_name_was_claimed);
     tcase_add_test(tcase, address_of_two_proxies_stands_for_neither);
     tcase_add_test(tcase, node_with_the_address_as_its_name_comes_first);
