@@ -122,7 +122,10 @@ static void check_judge(struct proxy_presence *presence, const struct proxy_answ
                (now_ms < presence->claim_due_ms || presence->has_claimed)) {
         name_use(presence, &addresses);
     } else {
-        const bool is_back = !store->is_by_address && strcmp(store->source, source) == 0;
+        /* After a restore, the instances are those of whichever machine had the name in the backup. */
+        const bool is_restored = presence->epoch != UINT32_MAX && presence->epoch != store->epoch;
+        const bool is_back =
+            !is_restored && !store->is_by_address && strcmp(store->source, source) == 0;
         step_send(presence, step, proxy_name_claim(&proxy->identity, &addresses), is_back);
     }
     if (store->holds_name) {

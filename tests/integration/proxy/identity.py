@@ -175,6 +175,21 @@ def test_a_proxy_that_returns_hides_no_instance_of_its_containers() -> None:
         same(world.offered(), ["web on m at 10.0.0.21"])
 
 
+def test_a_restore_brings_back_no_instance_of_the_former_holder() -> None:
+    with World() as world:
+        former = Machine(world, 20, "former").start()
+        former.register("old", Address="10.0.0.20")
+        former.proxy.kill()
+        world.put("agent/check/deregister/_raftkv_proxy?node=m")
+        backup = world.node.request("GET", "/v1/snapshot").body
+        machine = Machine(world, 21, "state").start()
+        machine.register("new")
+        world.wait_for("new on m at 10.0.0.21")
+        machine.wait_until_stored()
+        world.put("snapshot?keep-services=false", backup)
+        world.wait_for("new on m at 10.0.0.21")
+
+
 def test_machines_that_start_together_do_not_share_a_name() -> None:
     with World() as world:
         world.node.pause()
