@@ -195,6 +195,15 @@ static bool put_empty(struct instance *instance, const char *path, const char *i
     return call_send(request_begin(instance, "PUT", path, id));
 }
 
+/* Finds the instance's maintenance in the checks that the last request has listed. */
+static json_t *maintenance_of(struct instance *instance)
+{
+    char id[INSTANCE_NAME_SIZE + 32];
+
+    (void)snprintf(id, sizeof(id), REGISTRY_SERVICE_MAINTENANCE ":%s", instance->id);
+    return json_object_get(call_json(&instance->call), id);
+}
+
 static struct observation observe(struct instance *instance)
 {
     struct observation seen = {.owner = OWNER_UNKNOWN};
@@ -224,6 +233,9 @@ static struct observation observe(struct instance *instance)
         seen.is_marked = json_object_get(checks, mark_id) != NULL;
     } else if (checks != NULL) {
         seen.owner = OWNER_NONE;
+    }
+    if (seen.owner == OWNER_SELF) {
+        instance->was_drained = maintenance_of(instance) != NULL;
     }
     return seen;
 }
@@ -452,15 +464,6 @@ static bool deregister_own(struct instance *instance)
            answer->status == HTTP_STATUS_CONFLICT;
 }
 
-/* Finds the instance's maintenance in the checks that the last request has listed. */
-static json_t *maintenance_of(struct instance *instance)
-{
-    char id[INSTANCE_NAME_SIZE + 32];
-
-    (void)snprintf(id, sizeof(id), REGISTRY_SERVICE_MAINTENANCE ":%s", instance->id);
-    return json_object_get(call_json(&instance->call), id);
-}
-
 /* A young run is the successor of the instance with its ID. An older one has run beside it, on a clone. */
 static bool is_drained(struct instance *instance, const char *node)
 {
@@ -491,7 +494,9 @@ bool instance_locate(struct instance *instance)
     const bool has_left =
         !wants_name && strcmp(host.node, name) == 0 && strcmp(instance->node, host.address) == 0;
     if (instance->may_be_registered && !has_left) {
-        if (instance->maintenance == NULL && observe(instance).owner == OWNER_SELF) {
+        /* After a restore, the owner can be an earlier run. */
+        if (instance->maintenance == NULL && observe(instance).owner != OWNER_UNKNOWN &&
+            instance->was_drained) {
             instance->maintenance = json_incref(maintenance_of(instance));
         }
         (void)deregister_own(instance);

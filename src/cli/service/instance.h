@@ -40,6 +40,7 @@ struct instance {
     bool may_be_registered; /* a registration was sent and has not been undone */
     bool was_lost;          /* the registration had disappeared; cleared by the caller */
     bool has_owned;         /* a registration of this run has succeeded */
+    bool was_drained;       /* it had maintenance when this run last saw that it was the owner */
     bool is_replaced;       /* another run has taken the registration over */
     bool is_announced;      /* this run has added the successor check */
     struct call call;       /* the last request and its response */
