@@ -254,10 +254,13 @@ static void add_no_leader(const struct survey *survey, uint64_t now_s, struct fi
     }
     if (best != NULL) {
         survey_row_url(best, "", url);
-        (void)snprintf(finding.remedy + used, sizeof(finding.remedy) - used,
-                       " %s has data: before you restart it, run `raftkv snapshot save "
-                       "last-%llu.rkb --stale --addr %s`.",
-                       best->name, (unsigned long long)now_s, url);
+        const size_t room = sizeof(finding.remedy) - used;
+        if ((size_t)snprintf(finding.remedy + used, room,
+                             " %s has data: before you restart it, run `raftkv snapshot save "
+                             "last-%llu.rkb --stale --addr %s`.",
+                             best->name, (unsigned long long)now_s, url) >= room) {
+            finding.remedy[used] = '\0'; /* part of an address could name another machine */
+        }
     }
     findings_add(findings, finding);
 }

@@ -272,10 +272,11 @@ static bool prefixes_read(struct env *env, const struct cli *cli, uint32_t count
             cli_note(cli, "the %s too long", count == 1 ? "prefix is" : "prefixes are");
             return false;
         }
-        env->prefixes[i] = memcpy(env->folders + size, folder, strlen(folder) + 1);
-        (void)snprintf(env->source + size, sizeof(env->source) - size, "%s%s", folder,
-                       i + 1 < count ? " " : "");
-        size += strlen(folder) + 1;
+        const size_t folder_size = strlen(folder) + 1;
+        env->prefixes[i] = memcpy(env->folders + size, folder, folder_size);
+        memcpy(env->source + size, folder, folder_size);
+        size += folder_size;
+        env->source[size - 1] = i + 1 < count ? ' ' : '\0';
     }
     for (uint32_t i = 0, listed_count = 0; i < count; i++) {
         if (!is_inside_another(env->prefixes, &env->prefixes[i])) {
