@@ -277,7 +277,7 @@ static void lose(struct sim *sim, struct sim_node *node)
     sim->counts->lost_for_ever++;
 }
 
-static void unreachable(struct sim *sim, struct sim_node *node)
+static void report_unreachable(struct sim *sim, struct sim_node *node)
 {
     if (sim_node_runs(sim, node)) {
         (void)sim_node_step(
@@ -449,7 +449,7 @@ void sim_fault(struct sim *sim)
         cut_and_burst(sim, node);
         break;
     case FAULT_UNREACHABLE:
-        unreachable(sim, node);
+        report_unreachable(sim, node);
         break;
     case FAULT_ROT:
         rot(sim, any_node(sim)); /* not the leader more often: it is to notice */
