@@ -8,7 +8,7 @@
 #   clients   also the third-party programs that make check-clients and make check-openapi run
 #   generators  also Java, Maven, npm and venv, for make check-generators
 #   bench     also etcd, unbound, valgrind and the load generators
-#   ci        also the clients, MkDocs, ccache, clang, Go, pip and the linters
+#   ci        also the clients, MkDocs, ccache, clang, pip and the linters
 set -eu
 . "$(dirname "$0")/lib.sh"
 
@@ -23,7 +23,7 @@ fi
 site='mkdocs python3-cmarkgfm libjs-lunr'
 asan='clang libclang-rt-dev'
 ci='ccache xz-utils zsh fish clang-tidy flake8 mypy eslint node-v8-compile-cache
-    node-typescript chromium prometheus debootstrap systemd-container musl-tools golang-go python3-pip python3-setuptools
+    node-typescript chromium prometheus debootstrap systemd-container musl-tools python3-pip python3-setuptools
     python3-wheel'
 clients='knot-dnsutils dnsmasq-base gunicorn haproxy nginx patroni python3-gevent python3-jsonschema
     python3-prometheus-client python3-venv redis-server uwsgi-core uwsgi-plugin-python3'

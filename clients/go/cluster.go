@@ -7,10 +7,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math/rand"
+	"maps"
+	"math/rand/v2"
 	"net"
 	"net/http"
-	"os"
 	"strings"
 	"time"
 )
@@ -36,8 +36,7 @@ func (e *StatusError) Error() string { return fmt.Sprintf("status %d: %.300s", e
 type cluster struct {
 	config     *Config
 	client     *http.Client
-	random     *rand.Rand // Go 1.19 gives the global source the same seed in every process
-	dialers    []*dialer  // one for each server
+	dialers    []*dialer // one for each server
 	server     int
 	id         string // of the cluster that responded last
 	loginToken string
@@ -51,13 +50,12 @@ type request struct {
 }
 
 func newCluster(config *Config) *cluster {
-	c := &cluster{config: config, random: rand.New(rand.NewSource(time.Now().UnixNano() + int64(os.Getpid())))}
+	c := &cluster{config: config}
 	for range config.Servers {
-		random := rand.New(rand.NewSource(c.random.Int63()))
 		lookup := net.DefaultResolver.LookupHost
-		c.dialers = append(c.dialers, &dialer{lookup: lookup, tlsConfig: config.tlsConfig, random: random})
+		c.dialers = append(c.dialers, &dialer{lookup: lookup, tlsConfig: config.tlsConfig})
 	}
-	c.connect(c.random.Intn(len(config.Servers)))
+	c.connect(rand.IntN(len(config.Servers)))
 	return c
 }
 
@@ -94,8 +92,8 @@ func (c *cluster) serverName() string {
 }
 
 // jitter returns a random time between half of limit and limit.
-func (c *cluster) jitter(limit time.Duration) time.Duration {
-	return limit/2 + time.Duration(c.random.Int63n(int64(limit/2)+1))
+func jitter(limit time.Duration) time.Duration {
+	return limit/2 + rand.N(limit/2+1)
 }
 
 // send decodes the body of a 200 into result. It returns the header of any response.
@@ -110,9 +108,7 @@ func (c *cluster) send(ctx context.Context, r request, result any) (_ http.Heade
 	if err != nil {
 		return nil, err
 	}
-	for name, values := range r.header {
-		outgoing.Header[name] = values
-	}
+	maps.Copy(outgoing.Header, r.header)
 	if r.token != "" {
 		outgoing.Header.Set("X-Consul-Token", r.token)
 	}
@@ -200,7 +196,7 @@ func (c *cluster) login(ctx context.Context, timeout time.Duration) error {
 	c.loginToken, c.renewAt = token.SecretID, time.Time{}
 	// Both times are the cluster's, so this host's clock may be wrong.
 	if lifetime := token.ExpirationTime.Sub(token.CreateTime); lifetime > 0 {
-		c.renewAt = time.Now().Add(c.jitter(lifetime / 3 * 2))
+		c.renewAt = time.Now().Add(jitter(lifetime / 3 * 2))
 	}
 	return nil
 }

@@ -4,10 +4,10 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
-	"math/rand"
+	"math/rand/v2"
 	"net"
 	"runtime"
-	"sort"
+	"slices"
 	"sync"
 	"syscall"
 	"time"
@@ -47,7 +47,6 @@ type dialer struct {
 	tlsConfig func() (*tls.Config, error)
 
 	mutex     sync.Mutex
-	random    *rand.Rand
 	addresses []string // sorted; the last known ones outlast an outage of the resolver
 	current   string   // the address of the last connection
 	hasFailed bool     // the next connection begins with the successor of current
@@ -71,19 +70,18 @@ func (d *dialer) order(found []string) []string {
 	d.mutex.Lock()
 	defer d.mutex.Unlock()
 	if len(found) > 0 {
-		d.addresses = append([]string(nil), found...)
-		sort.Strings(d.addresses)
+		d.addresses = slices.Sorted(slices.Values(found))
 	}
 	if len(d.addresses) == 0 {
 		return nil
 	}
-	first := sort.SearchStrings(d.addresses, d.current)
+	first, isKnown := slices.BinarySearch(d.addresses, d.current)
 	if d.current == "" {
-		first = d.random.Intn(len(d.addresses)) // spreads a fleet over the nodes
-	} else if d.hasFailed && first < len(d.addresses) && d.addresses[first] == d.current {
+		first = rand.IntN(len(d.addresses)) // spreads a fleet over the nodes
+	} else if d.hasFailed && isKnown {
 		first++
 	}
-	ordered := append(append([]string(nil), d.addresses[first:]...), d.addresses[:first]...)
+	ordered := slices.Concat(d.addresses[first:], d.addresses[:first])
 	d.current, d.hasFailed = ordered[0], false
 	return ordered
 }

@@ -12,7 +12,7 @@ import (
 
 func TestFailuresVisitEveryAddressAlthoughTheResolverReordersThem(t *testing.T) {
 	random := rand.New(rand.NewSource(1))
-	d, addresses, visited := dialer{random: random}, []string{"a", "b", "c", "d", "e"}, map[string]bool{}
+	d, addresses, visited := dialer{}, []string{"a", "b", "c", "d", "e"}, map[string]bool{}
 	for range addresses {
 		random.Shuffle(len(addresses), func(a, b int) { addresses[a], addresses[b] = addresses[b], addresses[a] })
 		first := d.order(addresses)[0]
@@ -34,10 +34,10 @@ func TestDialPassesRefusalsAndOutlastsTheResolver(t *testing.T) {
 	}
 	defer listener.Close()
 	answer := []string{"127.0.0.1", "not an address"} // the second fails without a packet
-	d := dialer{random: rand.New(rand.NewSource(1)), lookup: func(context.Context, string) ([]string, error) {
+	d := dialer{lookup: func(context.Context, string) ([]string, error) {
 		return answer, errors.New("no such host")
 	}}
-	for n := 0; n < 3; n++ {
+	for range 3 {
 		connection, err := d.dial(context.Background(), "tcp", fmt.Sprint("nodes:", listener.Addr().(*net.TCPAddr).Port))
 		if err != nil || d.current != "127.0.0.1" {
 			t.Fatal(d.current, err)

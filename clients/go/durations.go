@@ -12,9 +12,9 @@ import (
 )
 
 var (
-	durationType       = reflect.TypeOf(time.Duration(0))
-	quotedDurationType = reflect.TypeOf(quotedDuration(0))
-	unmarshalerType    = reflect.TypeOf((*json.Unmarshaler)(nil)).Elem()
+	durationType       = reflect.TypeFor[time.Duration]()
+	quotedDurationType = reflect.TypeFor[quotedDuration]()
+	unmarshalerType    = reflect.TypeFor[json.Unmarshaler]()
 )
 
 // durationRewriter replaces the strings that will be decoded into a time.Duration with nanoseconds,
@@ -136,8 +136,7 @@ func fieldsOf(root reflect.Type) (fields []field) {
 		var untagged []field
 		var embedded []reflect.Type
 		for _, parent := range level {
-			for n := 0; n < parent.NumField(); n++ {
-				it := parent.Field(n)
+			for it := range parent.Fields() {
 				name, options, _ := strings.Cut(it.Tag.Get("json"), ",")
 				kind := it.Type
 				if kind.Kind() == reflect.Pointer {

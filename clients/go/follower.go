@@ -141,7 +141,7 @@ func (f *follower) retryRejected(stable string) {
 	case f.request.Rejected != stable:
 		f.retryAt = time.Time{}
 	case f.retryAt.IsZero():
-		f.retryAt = time.Now().Add(f.cluster.jitter(f.retryIn))
+		f.retryAt = time.Now().Add(jitter(f.retryIn))
 		if f.retryIn *= 2; f.retryIn > 20*time.Minute {
 			f.retryIn = 20 * time.Minute
 		}
@@ -156,10 +156,7 @@ func (f *follower) send(ctx context.Context, waits bool) (result reply, err erro
 	if err != nil {
 		return result, err
 	}
-	timeout := f.config.TTL / 5
-	if timeout < time.Second {
-		timeout = time.Second
-	}
+	timeout := max(f.config.TTL/5, time.Second)
 	ctx, cancel := context.WithTimeout(ctx, timeout+f.config.TTL/3)
 	defer cancel()
 	if f.registers {
@@ -228,7 +225,7 @@ func (f *follower) handleFailure(ctx context.Context, err error) time.Duration {
 	seconds, _ := strconv.ParseUint(refusal.header.Get("Retry-After"), 10, 9)
 	// A full node asks for one second, and another node may have room. A longer time defers a newcomer.
 	if refusal.Status == http.StatusTooManyRequests && seconds > 1 && !f.hasOffer {
-		return time.Duration(seconds)*time.Second + f.cluster.jitter(time.Second)
+		return time.Duration(seconds)*time.Second + jitter(time.Second)
 	}
 	f.failures++
 	if refusal.Status == http.StatusConflict {
@@ -249,7 +246,7 @@ func (f *follower) handleFailure(ctx context.Context, err error) time.Duration {
 	for n := 1; n < f.failures && 2*limit <= f.config.TTL/5; n++ {
 		limit *= 2
 	}
-	return f.cluster.jitter(limit)
+	return jitter(limit)
 }
 
 // saveCache saves the running version if the cluster has called it stable.

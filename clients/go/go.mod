@@ -1,3 +1,3 @@
 module raftkv.example/raftkv.git/clients/go
 
-go 1.19
+go 1.27

@@ -34,7 +34,7 @@ func TestQuotedStringsBecomeTheNamesOfTheirSettings(t *testing.T) {
 
 func TestNoLongPartOfAStringSurvives(t *testing.T) {
 	random := rand.New(rand.NewSource(1))
-	for round := 0; round < 300; round++ {
+	for range 300 {
 		secrets, text := make([]string, 3), ""
 		for n := range secrets {
 			for size := fragmentSize + random.Intn(30); size > 0; size-- {

@@ -40,7 +40,6 @@ func member(t *testing.T, cluster string, number uint64, hasLeader bool) string 
 
 func TestStartWithoutALeaderTakesTheNewestAcceptableVersion(t *testing.T) {
 	for _, c := range []struct{ cached, refused, wanted uint64 }{{0, 0, 9}, {4, 0, 5}, {6, 0, 6}, {4, 5, 4}, {6, 6, 5}} {
-		c := c
 		t.Run(fmt.Sprint(c), func(t *testing.T) {
 			t.Parallel()
 			s := newScript(t)
@@ -95,7 +94,6 @@ func (s *script) loseLeaderAsCanary(revertAfterMs int64) *Instance {
 
 func TestCanaryWithoutALeaderRevertsAndBlamesNothing(t *testing.T) {
 	for name, outcome := range map[string]error{"accepted": nil, "rejected": fs.ErrInvalid, "restart": ErrRestartRequired} {
-		outcome := outcome
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			s, calls, reverted := newScript(t), 0, make(chan time.Time, 10)

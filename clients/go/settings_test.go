@@ -39,7 +39,7 @@ func TestDecodeReadsDurationsAndNothingElseDifferently(t *testing.T) {
 		"backoff": ["1s", null, 0], "routes": {"a": [{"wait": "2µs"}]}, "own": "5s", "raw": {"z": "<5s>", "a": 1e999},
 		"any": "5s", "unknown": [{"idle": "x"}]}`)}
 	wanted := durations{
-		limits:   limits{Idle: 90 * time.Minute, Inner: &limits{Inner: &limits{Idle: 5 * time.Second}}},
+		Idle: 90 * time.Minute, Inner: &limits{Inner: &limits{Idle: 5 * time.Second}},
 		Shadowed: "5s", Read: -1500 * time.Microsecond, Pointer: new(time.Duration), Label: "1s", Number: 1e6, Quoted: 8e6,
 		Backoff: []time.Duration{time.Second, 0, 0},
 		Routes:  map[string][1]struct{ Wait time.Duration }{"a": {{2000}}},

@@ -2,6 +2,7 @@ package raftkv
 
 import (
 	"bufio"
+	"errors"
 	"io"
 	"net"
 	"net/http"
@@ -168,23 +169,13 @@ func (r *recorder) ReadFrom(source io.Reader) (int64, error) {
 
 func (r *recorder) Flush() { _ = r.FlushError() }
 
-// FlushError and Unwrap serve http.ResponseController, which Go 1.19 lacks.
+// FlushError and Unwrap serve http.ResponseController.
 func (r *recorder) FlushError() error {
-	for w := r.ResponseWriter; ; {
-		switch inner := w.(type) {
-		case interface{ FlushError() error }:
-			r.note(http.StatusOK)
-			return inner.FlushError()
-		case http.Flusher:
-			r.note(http.StatusOK)
-			inner.Flush()
-			return nil
-		case interface{ Unwrap() http.ResponseWriter }:
-			w = inner.Unwrap()
-		default:
-			return http.ErrNotSupported
-		}
+	err := http.NewResponseController(r.ResponseWriter).Flush()
+	if !errors.Is(err, http.ErrNotSupported) {
+		r.note(http.StatusOK)
 	}
+	return err
 }
 
 func (r *recorder) Unwrap() http.ResponseWriter { return r.ResponseWriter }

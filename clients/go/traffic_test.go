@@ -61,7 +61,7 @@ func TestMiddlewareClassifiesRequests(t *testing.T) {
 		instance := startLocal(t, Config{Checks: []map[string]any{{"http": "http://shop/status"}, {"HTTP": "http://shop/"}}})
 		handler := instance.Middleware(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			expectCounts(t, instance, traffic{Active: c.wanted.Requests})
-			for _, step := range strings.Fields(c.steps) {
+			for step := range strings.FieldsSeq(c.steps) {
 				switch status, _ := strconv.Atoi(step); step {
 				case "write":
 					_, _ = w.Write([]byte("x"))

@@ -1,6 +1,6 @@
 module driver
 
-go 1.19
+go 1.27
 
 require raftkv.example/raftkv.git/clients/go v0.0.0
 
