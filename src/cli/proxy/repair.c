@@ -76,14 +76,14 @@ static void listing_parse(struct proxy_listing *listing, const struct proxy_answ
 }
 
 /* A rebuilt cluster can answer before a probe has seen its ID, and a new address is another host before the name check has
- * seen it. Such a listing is empty, but nothing was deregistered. */
+ * seen it. Such a listing lacks instances that nobody has deregistered. That of a name includes the host of the address. */
 static bool is_of_other_place(const struct proxy *proxy, const struct proxy_answer *answer)
 {
     const char *cluster = proxy_answer_header(answer, "X-Raftkv-Cluster");
     const char *source = proxy_answer_header(answer, "X-Raftkv-Source");
 
     return (*cluster != '\0' && strcmp(cluster, proxy->members.cluster) != 0) ||
-           (proxy->store.is_by_address && *source != '\0' && strcmp(source, proxy->address) != 0);
+           (*source != '\0' && strcmp(source, proxy->address) != 0);
 }
 
 static void listing_take(struct proxy_repair *repair, const struct proxy_answer *answer,

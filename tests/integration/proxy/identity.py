@@ -150,6 +150,17 @@ def test_checks_follow_a_move_that_another_registration_has_made_first() -> None
         world.wait_for("a on m at 10.0.0.21")
 
 
+def test_an_instance_on_the_host_of_the_address_follows_a_move() -> None:
+    with World() as world:
+        machine = Machine(world, 20, "state")
+        machine.run(world.put, "agent/service/register", {"Name": "web", "ID": "a"})
+        machine.start().register("a")
+        machine.wait_until_stored()
+        same(world.offered(), ["a on 10.0.0.20 at 10.0.0.20"])
+        machine.run(shell, "ip address flush dev eth0 && ip address add 10.0.0.21/24 dev eth0")
+        wait_for("the instance", lambda: "a on m at 10.0.0.21" in world.offered())
+
+
 def test_the_holder_moves_its_host_back_from_another_machine() -> None:
     with World() as world:
         machine = Machine(world, 20, "state").start()
