@@ -68,11 +68,19 @@ static void checks_make_due(struct proxy_store *store, const struct proxy_entry 
     }
 }
 
+/* Whether it is the maintenance of an instance that registers at a member, and so does not return with that instance. */
+static bool is_lone_drain(const struct proxy_store *store, const struct proxy_entry *entry)
+{
+    return entry->kind == PROXY_KIND_MAINTENANCE && *entry->instance != '\0' &&
+           !proxy_entry_is_removal(entry) && proxy_store_instance_of(store, entry) == NULL;
+}
+
 static void instances_move_to_address(struct proxy_store *store)
 {
     for (uint32_t i = 0; i < store->count; i++) {
         struct proxy_entry *entry = store->at[i];
-        if (entry->kind != PROXY_KIND_INSTANCE || entry->host == PROXY_AT_ADDRESS) {
+        if ((entry->kind != PROXY_KIND_INSTANCE && !is_lone_drain(store, entry)) ||
+            entry->host == PROXY_AT_ADDRESS) {
             continue;
         }
         if (!proxy_entry_is_removal(entry)) {
@@ -510,10 +518,12 @@ void proxy_reconcile_sent(struct proxy_store *store, uint32_t status, bool is_to
         return;
     }
     const enum proxy_action action = action_of(store, entry);
+    const bool awaits_instance = status == HTTP_STATUS_NOT_FOUND && store->is_by_address &&
+                                 is_lone_drain(store, entry) && now_ms < entry->doubt_until_ms;
     if (is_token_unknown && *entry->token != '\0' &&
         entry->refusals_count >= UNKNOWN_TOKEN_TRIES_MAX) {
         proxy_store_drop(store, entry);
-    } else if (may_retry(entry, action, status)) {
+    } else if (may_retry(entry, action, status) || awaits_instance) {
         entry->refusal = status;
         entry->retry_ms =
             now_ms + rk_min_u64((uint64_t)entry->refusals_count++ * RETRY_MS / 2, RETRY_MS_MAX);
