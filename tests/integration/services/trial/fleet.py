@@ -239,6 +239,9 @@ class Fleet(Model):
         machine = self.machines[new] = Machine(new, new, self.raftkv, proxy)
         machine.address, self.changed[machine] = old.address, self.burst
         machine.boot()
+        # The drain of a name also covers the host of its address, which a successor without a proxy uses.
+        if proxy == "plain" and self.drains.get((label, None), False) is not False:
+            self.drains[machine.address, None] = None
         for program in self.programs_of(old):
             kind = program.kind if services == "same" else "api" if program.kind == "web" else "web"
             # An ID that the host of the address has would stay there, with its drain.
