@@ -30,7 +30,7 @@ def node(folder):
 
 def go(folder):
     save(folder / "main.go")
-    (folder / "go.mod").write_text("module service\nrequire github.com/hashicorp/consul/api v1.31.0\n")
+    (folder / "go.mod").write_text("module service\nrequire github.com/hashicorp/consul/api v1.35.0\n")
     run(folder, "go", "build", "-mod=mod", "-buildvcs=false")
     return [str(folder / "service")]
 

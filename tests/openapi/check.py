@@ -96,7 +96,7 @@ def test_generated_client_works(build):
     shutil.copyfile(HERE / "client.ts", tools / "client.ts")
     run(tools, "node_modules/.bin/openapi-ts", "--input", DOCUMENT, "--output", "generated", "--no-log-file")
     run(tools, "node_modules/.bin/tsc", "--strict", "--skipLibCheck", "--target", "es2022",
-        "--module", "node16", "--outDir", "compiled", "client.ts")
+        "--module", "node16", "--types", "node", "--outDir", "compiled", "client.ts")
     with Cluster(build / "raftkvd", 1, ["--acl", "on"]) as cluster:
         run(tools, "node", "compiled/client.js", f"http://{cluster.nodes[0].client}")
 

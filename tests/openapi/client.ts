@@ -11,7 +11,7 @@ async function authenticate() {
   const write = { path: { key: "guarded" }, body: new Blob(["1"]) };
 
   const { error, response } = await api.kvPut(write);
-  assert.equal(response.status, 403);
+  assert.equal(response?.status, 403);
   assert(typeof error === "string" && error.startsWith("Permission denied"));
 
   for (const type of ["http", "apiKey"]) {

@@ -4,13 +4,10 @@
 Each program takes a node's URL, and does the same everyday work. It writes app/db.json and a neighbor, reads
 the key, replaces it with CAS, patches it, waits with its index, lists the folder, copies the key in a
 transaction, and deletes it. It then takes a lock, registers a service, passes its TTL, and looks it up."""
-import functools
 import json
-import os
 import shutil
 import subprocess
 import sys
-import unittest
 from pathlib import Path
 
 from check import DOCUMENT, HERE, run
@@ -22,10 +19,8 @@ MAVEN = ["mvn", "--quiet", "--batch-mode"]
 OPENAPI_GENERATOR = "org.openapitools:openapi-generator-cli:7.27.0"
 OAPI_CODEGEN = "github.com/oapi-codegen/oapi-codegen/v2/cmd/oapi-codegen@v2.9.0"
 OAPI_RUNTIME = "github.com/oapi-codegen/runtime@v1.10.1"
-GO_MINOR_VERSION = 26  # what that oapi-codegen needs
-NPM_INSTALL = ["npm", "install", "--prefix", ".", "--ignore-scripts", "--no-audit", "typescript@5.9.3",
-               "@types/node@20.19.43"]
-TSC = ["node_modules/.bin/tsc", "--strict", "--target", "es2022", "--module", "node16"]
+NPM_INSTALL = ["npm", "install", "--prefix", ".", "--ignore-scripts", "--no-audit", "@types/node@26.6.13"]
+TSC = ["node_modules/.bin/tsc", "--strict", "--target", "es2022", "--module", "node16", "--types", "node"]
 
 
 def project(build: Path, source: str) -> Path:
@@ -44,24 +39,9 @@ def openapi_generator(directory: Path, language: str) -> None:
         "-o", "client")
 
 
-@functools.cache
-def recent_go(build: Path) -> str:
-    """Debian's Go, which CI puts first on PATH, is too old for the generators."""
-    prefix = build / "tests/openapi/generated/toolchain"
-    for folder in [*os.get_exec_path(), str(prefix / "bin")]:
-        if go := shutil.which("go", path=folder):
-            if int(subprocess.check_output([go, "version"]).split(b".")[1].split()[0]) >= GO_MINOR_VERSION:
-                return go
-    if not shutil.which("micromamba"):
-        raise unittest.SkipTest(f"needs Go 1.{GO_MINOR_VERSION}, or micromamba to install it")
-    run(build, "micromamba", "create", "-y", "-p", prefix, "--override-channels", "-c", "conda-forge",
-        f"go-nocgo=1.{GO_MINOR_VERSION}")
-    return str(prefix / "bin/go")
-
-
-def go_build(go: str, directory: Path) -> None:
+def go_build(directory: Path) -> None:
     for command in (["mod", "tidy"], ["vet", "."], ["build", "-o", "story", "."]):
-        run(directory, go, *command)
+        run(directory, "go", *command)
 
 
 def recover(build: Path, cluster: Cluster) -> None:
@@ -99,11 +79,11 @@ def test_openapi_generator_python(build: Path) -> None:
 
 
 def test_openapi_generator_go(build: Path) -> None:
-    directory, go = project(build, "openapi-generator/main.go"), recent_go(build)
+    directory = project(build, "openapi-generator/main.go")
     openapi_generator(directory, "go")
-    run(directory, go, "mod", "init", "example")
-    run(directory, go, "mod", "edit", "-replace", "github.com/GIT_USER_ID/GIT_REPO_ID=./client")
-    go_build(go, directory)
+    run(directory, "go", "mod", "init", "example")
+    run(directory, "go", "mod", "edit", "-replace", "github.com/GIT_USER_ID/GIT_REPO_ID=./client")
+    go_build(directory)
     use_client(build, directory, "./story")
 
 
@@ -120,24 +100,25 @@ def test_openapi_generator_java(build: Path) -> None:
 def test_openapi_generator_typescript(build: Path) -> None:
     directory = project(build, "fetch.ts")
     openapi_generator(directory, "typescript-fetch")
-    run(directory, *NPM_INSTALL)
+    run(directory, *NPM_INSTALL, "typescript@7.1.2")
     run(directory, *TSC, "fetch.ts")
     use_client(build, directory, "node", "fetch.js")
 
 
 def test_oapi_codegen(build: Path) -> None:
-    directory, go = project(build, "oapi-codegen/main.go"), recent_go(build)
+    directory = project(build, "oapi-codegen/main.go")
     (directory / "api").mkdir()
-    run(directory, go, "mod", "init", "example")
-    run(directory, go, "run", OAPI_CODEGEN, "-package", "api", "-o", "api/api.go", DOCUMENT)
-    run(directory, go, "get", OAPI_RUNTIME)
-    go_build(go, directory)
+    run(directory, "go", "mod", "init", "example")
+    run(directory, "go", "run", OAPI_CODEGEN, "-package", "api", "-o", "api/api.go", DOCUMENT)
+    run(directory, "go", "get", OAPI_RUNTIME)
+    go_build(directory)
     use_client(build, directory, "./story")
 
 
 def test_openapi_typescript(build: Path) -> None:
     directory = project(build, "main.mts")
-    run(directory, *NPM_INSTALL, "openapi-typescript@7.13.0", "openapi-fetch@0.17.0")
+    # This generator accepts no later TypeScript.
+    run(directory, *NPM_INSTALL, "typescript@5.9.3", "openapi-typescript@7.13.0", "openapi-fetch@0.17.0")
     run(directory, "node_modules/.bin/openapi-typescript", DOCUMENT, "-o", "api.ts")
     run(directory, *TSC, "main.mts")
     use_client(build, directory, "node", "main.mjs")

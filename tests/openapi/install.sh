@@ -4,8 +4,8 @@
 set -eu
 here=$(cd "$(dirname "$0")" && pwd)
 
-if ! command -v npm >/dev/null || ! printf 'v20.19\n%s\n' "$(node --version)" | sort -C -V; then
-    echo "needs npm and Node.js 20.19 or later"
+if ! command -v npm >/dev/null || ! printf 'v26\n%s\n' "$(node --version)" | sort -C -V; then
+    echo "needs npm and Node.js 26 or later"
     exit 77
 fi
 exec "$here/../../scripts/npm-install.sh" "$here" "$1"

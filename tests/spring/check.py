@@ -24,7 +24,7 @@ Bind = Callable[[dict[str, str], dict[str, str]], dict[str, Any]]
 
 def start_judge(work: Path) -> subprocess.Popen[str]:
     if not (shutil.which("mvn") and shutil.which("java")):
-        sys.exit("check-spring needs Maven and a JDK, version 17 or later")
+        sys.exit("check-spring needs Maven and a JDK, version 25 or later")
     subprocess.run(["mvn", "-q", "-B", "-f", HERE / "pom.xml", "dependency:build-classpath",
                     f"-Dmdep.outputFile={work}/classpath"], check=True)
     for name, text in IMPORTED.items():

@@ -1,9 +1,6 @@
 package shop;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.File;
-import java.io.IOException;
 import java.util.Random;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
@@ -11,6 +8,8 @@ import org.springframework.http.ResponseEntity;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.RestController;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /** A server whose settings decide how slow and unreliable it is. Arguments: PORT SETTINGS_FILE. */
 @SpringBootApplication(proxyBeanMethods = false)
@@ -20,12 +19,12 @@ public class Shop {
     private static File file;
 
     @GetMapping("/items/{id}")
-    ResponseEntity<String> item(@PathVariable("id") long id) throws IOException, InterruptedException {
+    ResponseEntity<String> item(@PathVariable("id") long id) throws InterruptedException {
         JsonNode settings = JSON.readTree(file);
         Random random = new Random(id);
         Thread.sleep(Math.round(settings.get("delay_ms").asDouble() * Math.exp(random.nextGaussian() / 2)));
         boolean fails = random.nextDouble() < settings.get("error_rate").asDouble();
-        return ResponseEntity.status(fails ? 500 : 200).body(settings.get("v").asText());
+        return ResponseEntity.status(fails ? 500 : 200).body(settings.get("v").asString());
     }
 
     public static void main(String[] args) {

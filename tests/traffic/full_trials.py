@@ -29,7 +29,7 @@ def test_python(shop: Shop) -> None:
 
 
 def test_spring(shop: Shop) -> None:
-    check(shutil.which("mvn") and shutil.which("javac"), "install Maven and a JDK, version 17 or later")
+    check(shutil.which("mvn") and shutil.which("javac"), "install Maven and a JDK, version 25 or later")
     subprocess.run(["mvn", "-q", "-B", "-f", HERE / "pom.xml", "dependency:build-classpath",
                     f"-Dmdep.outputFile={Path.cwd()}/classpath"], check=True)
     classpath = "classes:" + Path("classpath").read_text()
