@@ -43,7 +43,8 @@ void agent_proxy_list_begin(struct catalog_list *list, const struct api_call *ca
     char text[RK_ADDRESS_SIZE_MAX + 1];
     http_response_header_u64(response, PROXY_TIME_HEADER, node->cluster_time_ms);
     api_name_cluster(response, node);
-    if (caller.given_name == NULL) { /* the listing is that of this address */
+    /* The listing includes the host of this address. With ?node=, that of checks has the header already. */
+    if (caller.given_name == NULL || kind == REGISTRY_SERVICE) {
         caller_text(call, text);
         http_response_header(response, "X-Raftkv-Source", text);
     }

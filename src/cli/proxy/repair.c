@@ -76,14 +76,17 @@ static void listing_parse(struct proxy_listing *listing, const struct proxy_answ
 }
 
 /* A rebuilt cluster can answer before a probe has seen its ID, and a new address is another host before the name check has
- * seen it. Such a listing lacks instances that nobody has deregistered. That of a name includes the host of the address. */
-static bool is_of_other_place(const struct proxy *proxy, const struct proxy_answer *answer)
+ * seen it. Such a listing lacks instances that nobody has deregistered. A proxy with a name gives that check one attempt,
+ * because its default token may be refused. */
+static bool is_of_other_place(const struct proxy_repair *repair, const struct proxy_answer *answer)
 {
+    const struct proxy *proxy = repair->proxy;
     const char *cluster = proxy_answer_header(answer, "X-Raftkv-Cluster");
     const char *source = proxy_answer_header(answer, "X-Raftkv-Source");
 
     return (*cluster != '\0' && strcmp(cluster, proxy->members.cluster) != 0) ||
-           (*source != '\0' && strcmp(source, proxy->address) != 0);
+           (*source != '\0' && strcmp(source, proxy->address) != 0 &&
+            (proxy->store.is_by_address || strcmp(source, repair->doubted) != 0));
 }
 
 static void listing_take(struct proxy_repair *repair, const struct proxy_answer *answer,
@@ -96,7 +99,9 @@ static void listing_take(struct proxy_repair *repair, const struct proxy_answer 
         round_end(repair, false, now_ms + ROUND_MS);
         return;
     }
-    if (is_of_other_place(repair->proxy, answer)) {
+    if (is_of_other_place(repair, answer)) {
+        (void)snprintf(repair->doubted, sizeof(repair->doubted), "%s",
+                       proxy_answer_header(answer, "X-Raftkv-Source"));
         store->is_name_doubted = true;
         round_end(repair, false, now_ms + ROUND_MS);
         return;

@@ -14,6 +14,7 @@ struct proxy_repair {
     struct proxy_view *view;       /* that is being filled in, or NULL */
     struct proxy_listing *listing; /* of that view, or NULL */
     uint64_t due_ms;               /* of the next round */
+    char doubted[RK_IP_TEXT_SIZE]; /* the last new address that has ended a round */
     bool may_send; /* the last round was complete, and members have responded since */
 };
 
