@@ -123,13 +123,13 @@ static void check_judge(struct proxy_presence *presence, const struct proxy_answ
         name_use(presence, &addresses);
     } else {
         /* After a restore, the instances are those of whichever machine had the name in the backup. */
-        const bool is_restored = presence->epoch != UINT32_MAX && presence->epoch != store->epoch;
-        const bool is_back =
-            !is_restored && !store->is_by_address && strcmp(store->source, source) == 0;
+        const bool is_back = presence->held_epoch == store->epoch && !store->is_by_address &&
+                             strcmp(store->source, source) == 0;
         step_send(presence, step, proxy_name_claim(&proxy->identity, &addresses), is_back);
     }
     if (store->holds_name) {
         presence->read_due_ms = now_ms + READ_MS;
+        presence->held_epoch = store->epoch;
         name_use(presence, &addresses);
     }
     presence->epoch = step != PROXY_NAME_REMOVE ? store->epoch : presence->epoch;

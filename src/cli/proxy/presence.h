@@ -20,6 +20,7 @@ struct proxy_presence {
     uint64_t read_due_ms;
     uint64_t claim_due_ms; /* 0 unless a request was refused */
     uint32_t epoch;        /* of the store, when the check was last read */
+    uint32_t held_epoch;   /* likewise, when it was last this machine's */
 };
 
 /* Also sets proxy->identity. */

@@ -199,6 +199,10 @@ def test_a_restore_brings_back_no_instance_of_the_former_holder() -> None:
         machine.wait_until_stored()
         world.put("snapshot?keep-services=false", backup)
         world.wait_for("new on m at 10.0.0.21")
+        machine.proxy.kill()
+        world.put("snapshot?keep-services=false", backup)
+        machine.start()
+        world.wait_for("new on m at 10.0.0.21")
 
 
 def test_machines_that_start_together_do_not_share_a_name() -> None:
