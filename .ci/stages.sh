@@ -4,7 +4,7 @@
 # A stage is a function stage_NAME. It starts in $source, builds below $tmp, and appends lines of the form
 # "PASSED FAILED SKIPPED" to the file $counts, "SECONDS TEST" to the file $times, and the reason for each skipped test
 # to the file $skips. It fails if it counts a failure or returns nonzero; `set -e` is not in effect.
-declare commit stage tmp source counts times skips default_python
+declare commit stage tmp source counts times skips
 jobs=$(cores)
 sanitized_jobs=6 # integration tests at a time under a sanitizer
 configure_flags=(--enable-werror)
@@ -253,7 +253,7 @@ stage_programs() {
     gcc_build all || return 1
     make_reporting check-clients
     make_reporting check-calling QUICK=1
-    PATH=$(dirname "$default_python"):$PATH make_reporting check-libraries
+    PATH=$tmp/default-python:$PATH make_reporting check-libraries
     make_reporting check-metrics
     make_reporting check-openapi
     make_reporting check-ui
