@@ -8,6 +8,7 @@ import collections
 import os
 import pathlib
 import re
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -50,6 +51,8 @@ def export(commit: str, tree: pathlib.Path) -> bool:
     subprocess.run(["tar", "-xC", tree, "--anchored", *(f"--exclude={name}" for name in PRODUCTS)],
                    input=subprocess.check_output([*git, "archive", commit]), check=True)
     subprocess.run(["cp", "-r", *PRODUCTS, tree], cwd=TOP, check=True)
+    if shutil.which("go"):  # raises the program's version of Go to the library's, as `go get` does
+        subprocess.run(["go", "mod", "tidy"], cwd=pathlib.Path(tree, "tests/libraries/go"), check=True)
     return True
 
 
