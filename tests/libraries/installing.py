@@ -24,7 +24,7 @@ def make_repository() -> Path:
 
 def test_python_installs_from_a_checkout_and_from_git(world: World) -> None:
     builder = "/usr/bin/python3"  # for which bootstrap.sh installs these
-    if subprocess.run([builder, "-c", "import pip, setuptools, wheel"], capture_output=True).returncode != 0:
+    if subprocess.run([builder, "-c", "import setuptools, wheel, pip"], capture_output=True).returncode != 0:
         raise unittest.SkipTest("needs pip, setuptools and wheel")
     source = make_repository()
     for target, origin in ("a", f"{source}/clients/python"), \
