@@ -67,6 +67,7 @@ static void call_init(struct api_call *call, const struct api_options *options,
     call->is_monitor = false;
     call->body_usage = NULL;
     rk_buf_init(&call->message, SM_AUTHOR_MESSAGE_SIZE_MAX);
+    rk_buf_init(&call->author, RK_COMMAND_SIZE_MAX);
     rk_buf_init(&call->warnings, WARNINGS_SIZE_MAX);
     rk_buf_init(&call->frame, RK_FRAME_SIZE_MAX);
     rk_buf_init(&call->fallback_frame, RK_FRAME_SIZE_MAX);
@@ -176,6 +177,9 @@ static enum api_action handler_begin(struct api_call *call, const struct node_vi
     const enum api_action action =
         route->begin == NULL ? API_READ : route->begin(call, node, response);
     call->body_usage = NULL;
+    if (route->takes_message && (action == API_ADMIN || action == API_RESTORE)) {
+        attribution_keep(call);
+    }
     const bool is_stopped =
         call->wants_refresh || (call->access != NULL && call->access->why.size > 0);
     const bool is_good = is_stopped || input_check_after(call, &usage, action, response);
@@ -682,6 +686,7 @@ void api_end(struct api_call *call)
     rk_heap_free(call->memo);
     rk_heap_free(call->survey);
     rk_buf_done(&call->message);
+    rk_buf_done(&call->author);
     rk_buf_done(&call->warnings);
     rk_buf_done(&call->frame);
     rk_buf_done(&call->fallback_frame);

@@ -117,6 +117,7 @@ struct api_call {
     uint8_t *topic_key;    /* owned storage for topic.key, or NULL if it is in the request */
     const char *token;     /* Idempotency-Key of a write; NULL: none */
     struct rk_buf message; /* the decoded X-Raftkv-Message of a write; usually empty */
+    struct rk_buf author;  /* API_ADMIN and API_RESTORE: see attribution_keep() */
     /* If a handler sets this before propose(), the command carries it: see struct sm_command_annotated. */
     raft_index validated_index;
     uint64_t written_hash;       /* kv_etag_hash() of the value that a write stores; 0 if unknown */
@@ -186,7 +187,7 @@ static inline bool api_waits_for_refresh(struct api_call *call)
 }
 
 /* For a route's `begin` or `finish_read` function that is about to parse for long. If it returns true, the function's result is
- * ignored, and the server calls it again on its worker thread. A read may defer only if it has ?pointer or a body. */
+ * ignored, and the server calls it again on its worker thread. A read may defer only if it has ?pointer or a body, or its route has may_defer. */
 static inline bool api_defers(struct api_call *call)
 {
     call->is_deferred = call->options->defers_parsing;

@@ -7,6 +7,7 @@
 #include "api/timestamp.h"
 #include "api/warning.h"
 #include "base/assert.h"
+#include "base/feature_levels.h"
 #include "base/text/parse.h"
 #include "base/utf8.h"
 #include "statemachine/versions/versions.h"
@@ -43,10 +44,61 @@ bool attribution_message_take(struct api_call *call, struct http_response *respo
         answer_text(response, 400, fault);
         return false;
     }
-    if (call->route->needs.resource != ACL_APP && !sm_versions_want_annotation(call->root)) {
+    return true;
+}
+
+static bool has_journal(struct api_call *call)
+{
+    const bool has_level = call->root->feature_level >= RK_FEATURE_LEVEL_MAX;
+
+    if (!has_level && call->message.size > 0) {
+        warning_add(call, "the message is not recorded until all members are upgraded");
+    }
+    return has_level;
+}
+
+bool attribution_is_needed(struct api_call *call, const struct sm_command *command)
+{
+    if (!sm_command_changes_keys(command->type)) {
+        return command->type == SM_COMMAND_APP_SET || command->type == SM_COMMAND_APP_FREEZE ||
+               (sm_command_may_be_annotated(command) && has_journal(call));
+    }
+    if (sm_versions_want_annotation(call->root)) {
+        return true;
+    }
+    if (call->message.size > 0) {
         warning_add(call, "the message is not recorded, because key history is disabled");
     }
-    return true;
+    /* Whatever deletes a key or a session may break a lock, which the journal records. */
+    return call->validated_index != 0 || command->type == SM_COMMAND_SESSION_DESTROY ||
+           (call->root->locks != NULL && command->type != SM_COMMAND_KV_PUT &&
+            command->type != SM_COMMAND_KV_PUT_TTL && command->type != SM_COMMAND_KV_OP);
+}
+
+void attribution_keep(struct api_call *call)
+{
+    char address[RK_IP_TEXT_SIZE];
+
+    if (has_journal(call)) {
+        const struct sm_author author = attribution_author(call, SIZE_MAX, address);
+        sm_author_encode(&author, &call->author);
+    }
+}
+
+const char *attribution_cause_text(uint8_t cause)
+{
+    switch (cause) {
+    case SM_CAUSE_NONE:
+        return "unknown";
+    case SM_CAUSE_DELETE_PREFIX:
+        return "delete";
+    case SM_CAUSE_EXPIRE:
+        return "expiry";
+    case SM_CAUSE_TXN:
+        return "transaction";
+    default:
+        return sm_cause_text(cause);
+    }
 }
 
 struct sm_author attribution_author(const struct api_call *call, size_t room,

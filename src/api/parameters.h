@@ -61,12 +61,16 @@ enum { KV_LIST_LIMIT_MAX = 10000 }; /* the largest ?limit */
     ROW(ttl_ns, "ttl", DURATION(1, SM_KEY_TTL_MS_MAX * 1000000))                 \
     ROW(rename, "rename", KEY)                                                   \
     ROW(limit, "limit", UNSIGNED(1, KV_LIST_LIMIT_MAX))                          \
+    ROW(log_limit, "limit", UNSIGNED(1, 1000))                                   \
     ROW(start_after, "start-after", TEXT)                                        \
     ROW(cursor, "cursor", TEXT)                                                  \
     ROW(object, "object", FLAG)                                                  \
     ROW(separator, "separator", TEXT)                                            \
     ROW(seperator, "seperator", TEXT)                                            \
     ROW(since, "since", TEXT)                                                    \
+    ROW(until, "until", TEXT)                                                    \
+    ROW(kind, "kind", TEXT)                                                      \
+    ROW(author, "author", TEXT)                                                  \
     ROW(document, "document", UNSIGNED(1, UINT32_MAX))                           \
     ROW(pointer, "pointer", TEXT)                                                \
     ROW(history, "history", FLAG)                                                \

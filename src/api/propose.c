@@ -20,7 +20,6 @@
 #include "base/net/local_proxy.h"
 #include "statemachine/apps/apps.h"
 #include "statemachine/once.h"
-#include "statemachine/versions/versions.h"
 
 /* Of a frame beside key and value, and what a token adds to that: no more, for the log keeps it. */
 enum { FRAME_FIXED_SIZE = 88, ONCE_FIXED_SIZE = SM_ONCE_FIXED_SIZE + SM_ONCE_CLIENT_SIZE };
@@ -170,13 +169,6 @@ static void guard_encode(struct api_call *call, const struct sm_command *command
     sm_command_encode(&outer, &call->frame);
 }
 
-static bool needs_annotation(const struct api_call *call, const struct sm_command *command)
-{
-    return sm_command_may_be_annotated(command->type) &&
-           (call->validated_index != 0 || command->type == SM_COMMAND_APP_SET ||
-            command->type == SM_COMMAND_APP_FREEZE || sm_versions_want_annotation(call->root));
-}
-
 /* A sync writes only with transactions, so no other command needs the mark. */
 static bool is_outside_sync(const struct api_call *call, const struct sm_command *command)
 {
@@ -221,7 +213,7 @@ static enum api_action frame_make(struct api_call *call, const struct sm_command
     const size_t token_size = call->token == NULL ? 0 : strlen(call->token) + ONCE_FIXED_SIZE;
     const size_t frame_size =
         bytes_size + FRAME_FIXED_SIZE + token_size + (is_guarded ? SM_GUARDED_FIXED_SIZE : 0);
-    const size_t offset = needs_annotation(call, command)
+    const size_t offset = attribution_is_needed(call, command)
                               ? annotated_frame_begin(call, command, bytes_size, frame_size)
                               : plain_frame_begin(call, frame_size);
 

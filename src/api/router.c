@@ -33,6 +33,7 @@ static const struct api_route *const tables[] = {
     status_routes,
     stages_routes,
     diagnostics_routes,
+    log_routes,
     members_routes,
     operator_routes,
     autopilot_routes,

@@ -31,12 +31,13 @@ struct api_route {
     struct api_needs needs;
     bool is_of_acl;        /* an ACL route: 401 with acl = off; writes need an up-to-date root */
     bool has_raw_body;     /* the body is used without body_read(): api/input.h */
-    bool takes_message;    /* a write that can change keys: api/attribution.h */
+    bool takes_message;    /* a write whose author may be recorded: api/attribution.h */
     bool takes_conditions; /* evaluates If-Match and If-None-Match: api/conditions.h */
     bool is_rescue;    /* ?stale accepts a token however long the node has been without a leader */
     bool is_heartbeat; /* the server names the protocol and the cluster in every response */
     bool keeps_alive;  /* a renewal or a heartbeat, whose unknown input only causes a warning */
     bool stops_harm;   /* an alert's webhook may call it, so a body only causes a warning */
+    bool may_defer;    /* a read that may need the worker: see api_defers() */
     bool is_self;      /* an explicit `agent` rule for PROXY_SELF_AGENT suffices too */
     /* The largest request body, in bytes. The default is BODY_IGNORED for GET, DELETE and `takes_get`. Otherwise it is
      * max-request-size with `has_raw_body`, 64 KiB with `finish_admin`, 256 KiB with `is_of_acl`, or 512 KiB. */
@@ -111,6 +112,7 @@ extern const struct api_route health_routes[];
 extern const struct api_route history_routes[];
 extern const struct api_route inventory_routes[];
 extern const struct api_route kv_routes[];
+extern const struct api_route log_routes[];
 extern const struct api_route members_routes[];
 extern const struct api_route metrics_routes[];
 extern const struct api_route operator_routes[];

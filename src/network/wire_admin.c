@@ -13,8 +13,12 @@ void wire_encode_admin(const struct wire_admin *admin, struct rk_buf *buf)
     wire_put_envelope(&json, &admin->envelope);
     rk_json_member_text(&json, "method", admin->method);
     wire_put_number(&json, "target_size", admin->target.size);
+    if (admin->author.size > 0) {
+        wire_put_number(&json, "author_size", admin->author.size);
+    }
     wire_line_end(&json);
     rk_buf_append(buf, admin->target.data, admin->target.size);
+    rk_buf_append(buf, admin->author.data, admin->author.size);
     rk_buf_append(buf, admin->body.data, admin->body.size);
 }
 
@@ -37,8 +41,9 @@ enum rk_status wire_decode_admin(struct rk_bytes body, struct wire_admin *ret, c
         wire_line_refuse(&line, "member method is missing or malformed");
     }
     const uint64_t size = WIRE_NUMBER_UP_TO(&line, "target_size", RK_TARGET_SIZE_MAX);
+    const uint64_t author_size = WIRE_OPTIONAL(&line, "author_size", RK_TARGET_SIZE_MAX);
     wire_line_expect_nodes(&line, &ret->envelope);
-    if (line.reason == NULL && size > line.rest.size) {
+    if (line.reason == NULL && size + author_size > line.rest.size) {
         wire_line_refuse(&line, "the target is truncated");
     }
     *reason = line.reason;
@@ -46,8 +51,9 @@ enum rk_status wire_decode_admin(struct rk_bytes body, struct wire_admin *ret, c
         return RK_INVALID;
     }
     ret->target = (struct rk_bytes){.data = line.rest.data, .size = (uint32_t)size};
-    ret->body =
-        (struct rk_bytes){.data = line.rest.data + size, .size = line.rest.size - (uint32_t)size};
+    ret->author = (struct rk_bytes){.data = line.rest.data + size, .size = (uint32_t)author_size};
+    ret->body = (struct rk_bytes){.data = line.rest.data + size + author_size,
+                                  .size = line.rest.size - (uint32_t)(size + author_size)};
     return RK_OK;
 }
 

@@ -37,6 +37,7 @@
 #include "node/peer/peers.h"
 #include "node/peer/replica_check.h"
 #include "node/peer/transport.h"
+#include "node/propose/journal_feed.h"
 #include "node/propose/proposals.h"
 #include "node/request/blocking_queries.h"
 #include "node/request/level_request.h"
@@ -72,6 +73,7 @@ struct node {
     struct node_status status; /* read by other threads */
     struct outages outages;
     struct proposals proposals;
+    struct journal_feed journal_feed;
 
     struct node_expiry expiry;
     struct announcement_state announced;

@@ -105,6 +105,7 @@ static void start_work(struct node *node)
     level_raise_turn(&node->level_raise);
     level_request_turn(&node->level_request);
     history_upkeep_turn(&node->history_upkeep);
+    journal_feed_turn(&node->journal_feed, node->outages.judged_index);
     expiry_turn(&node->expiry);
     health_turn(&node->health);
     token_purge_turn(&node->token_purge);
@@ -212,6 +213,7 @@ uint64_t node_deadline_ms(struct node *node)
         health_deadline_ms(&node->health),
         initial_token_deadline_ms(&node->initial_token),
         history_upkeep_deadline_ms(&node->history_upkeep),
+        journal_feed_deadline_ms(&node->journal_feed),
         token_purge_deadline_ms(&node->token_purge),
         app_merges_deadline_ms(&node->merges),
         app_rollouts_deadline_ms(&node->rollouts),

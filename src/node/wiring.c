@@ -33,6 +33,9 @@ struct node *node_new(const struct node_start_options *start)
     node->applier = (struct node_applier){.consensus = &node->consensus, .board = start->board};
     outages_open(&node->outages);
     proposals_open(&node->proposals, &node->consensus);
+    journal_feed_open(&node->journal_feed, &node->proposals);
+    node->outages.on_change = journal_feed_outage;
+    node->outages.context = &node->journal_feed;
     node->expiry = (struct node_expiry){.proposals = &node->proposals, .time = &node->log.time};
     node->health.proposals = &node->proposals;
     node->initial_token =
@@ -70,6 +73,7 @@ void node_delete(struct node *node)
     app_rollouts_close(&node->rollouts);
     app_merges_close(&node->merges);
     check_expiry_close(&node->check_expiry);
+    journal_feed_close(&node->journal_feed);
     proposals_close(&node->proposals);
     receiver_close(&node->receiver);
     consensus_close(&node->consensus);

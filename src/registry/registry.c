@@ -54,6 +54,9 @@ static void row_put(struct registry *registry, raft_index index, const struct re
     if (item.record.kind == REGISTRY_CHECK && registry_check_status(&item) == REGISTRY_CRITICAL) {
         registry_check_lost(registry, &item);
     }
+    if (item.record.kind == REGISTRY_CHECK && registry->on_check_stored != NULL) {
+        registry->on_check_stored(registry->owner, &item);
+    }
 }
 
 void registry_item_put(struct registry *registry, raft_index index, const struct registry_key *key,

@@ -40,6 +40,8 @@ struct registry {
     void (*on_check_lost)(void *owner, const struct registry_item *check);
     /* The same when an instance is removed or moves to another service. */
     void (*on_instance_left)(void *owner, const struct registry_item *instance);
+    /* The same after a check was stored with any status. */
+    void (*on_check_stored)(void *owner, const struct registry_item *check);
     void *owner;
 };
 

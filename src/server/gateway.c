@@ -208,8 +208,9 @@ static bool may_hold(const struct call *call, enum client_kind kind)
         call->is_fresh || call->job != NULL || call->waiter != NULL) {
         return false;
     }
-    return kind == CLIENT_WRITE || (kind == CLIENT_READ && api->topic.kind == SM_TOPIC_NONE &&
-                                    api->parameters.pointer == NULL && !api->route->has_raw_body);
+    return kind == CLIENT_WRITE ||
+           (kind == CLIENT_READ && api->topic.kind == SM_TOPIC_NONE &&
+            api->parameters.pointer == NULL && !api->route->has_raw_body && !api->route->may_defer);
 }
 
 void gateway_submit_as(struct call *call, enum client_kind kind)

@@ -76,9 +76,9 @@ enum api_action gateway_acl_begin(struct call *call, const struct http_request *
     }
     root_release(gateway->board, loop->slots_first);
     /* A new or wiped member knows nothing of the cluster's tokens yet, and the leader trusts what it forwards.
-     * Nor does it know whether the history needs the author of a write to a key. */
-    const bool writes_keys = call->api.action == API_PROPOSE && call->api.route->takes_message;
-    if (!is_enforced && !knows_tokens && (loop->guard != NULL || writes_keys)) {
+     * Nor does it know whether the history or the journal needs the author of a write. */
+    const bool has_author = call->api.action != API_RESPOND && call->api.route->takes_message;
+    if (!is_enforced && !knows_tokens && (loop->guard != NULL || has_author)) {
         api_refresh_before_forwarding(&call->api);
     }
     return call->api.action;

@@ -143,6 +143,7 @@ bool gateway_restore_begin(struct call *call, struct http_sink *sink)
     call->request.restore->spool = restore->spool;
     memcpy(state->request.cluster_id, call->loop->view.cluster_id,
            sizeof(state->request.cluster_id));
+    state->request.author = rk_buf_bytes(&call->api.author);
     state->request.tokens = choice_of(given, PARAMETER(keep_tokens), given->keep_tokens);
     state->request.services = choice_of(given, PARAMETER(keep_services), given->keep_services);
     if (given->undo || (given->given & PARAMETER(undo)) == 0) {

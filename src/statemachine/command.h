@@ -10,7 +10,6 @@
 #include <stdint.h>
 #include <string.h>
 
-#include "acl/store.h"
 #include "base/buf.h"
 #include "base/bytes.h"
 #include "base/limits.h"
@@ -19,6 +18,7 @@
 #include "raft/types.h"
 #include "registry/maintenance.h"
 #include "registry/registry.h"
+#include "statemachine/acl_commands.h"
 #include "statemachine/apps/actions.h"
 #include "statemachine/query.h"
 #include "statemachine/session.h"
@@ -52,6 +52,7 @@
     X(SM_COMMAND_CHECK_SET, 26, sm_kind_check_set)                           \
     X(SM_COMMAND_TXN_REGISTRY, 27, sm_kind_txn_registry)                     \
     X(SM_COMMAND_CHECK_REPORT, 28, sm_kind_check_report)                     \
+    X(SM_COMMAND_JOURNAL, 150, sm_kind_journal)                              \
     X(SM_COMMAND_TTL_CLOCK, 50, sm_kind_ttl_clock)                           \
     X(SM_COMMAND_REMOVAL_CLOCK, 103, sm_kind_removal_clock)                  \
     X(SM_COMMAND_MAINTENANCE, 29, sm_kind_maintenance)                       \
@@ -276,6 +277,14 @@ struct sm_command_feature_level {
     uint32_t level; /* not 0 */
 };
 
+/* Sets the clock of the journal (journal/journal.h), and adds events. Only the leader proposes it, from feature level 15 on. */
+struct sm_command_journal {
+    uint64_t wall_ms;        /* the current Unix time; not 0 */
+    raft_index judged_index; /* the journal then has the outages of services up to this entry */
+    bool lacks_outages;      /* except those that the leader had to drop */
+    struct rk_bytes events;  /* from journal_event_write() */
+};
+
 /* The leader's report on a cluster member. It takes effect only if its entry has the term `term`. NODE_SET
  * stores the fields. NODE_CLEAR, for a member that is not passing, ends one batch of the sessions tied to
  * its check, and deletes the member's row if none remain and `is_gone` is set. */
@@ -300,13 +309,14 @@ enum sm_restore_option {
     SM_RESTORE_OPTIONS = 7,
 };
 struct sm_command_restore {
-    uint64_t id;          /* random; the same in all steps of one restore */
-    uint64_t number;      /* begin: the record count; record: its number, from 1 */
-    uint64_t digest;      /* begin: the digest of all records */
-    uint32_t level;       /* BEGIN_N: the backup's feature level */
-    uint16_t options;     /* BEGIN_N: enum sm_restore_option */
-    uint8_t record_type;  /* record: an enum sm_image_type */
-    struct rk_bytes body; /* record: its body */
+    uint64_t id;           /* random; the same in all steps of one restore */
+    uint64_t number;       /* begin: the record count; record: its number, from 1 */
+    uint64_t digest;       /* begin: the digest of all records */
+    uint32_t level;        /* BEGIN_N: the backup's feature level */
+    uint16_t options;      /* BEGIN_N: enum sm_restore_option */
+    uint8_t record_type;   /* record: an enum sm_image_type */
+    struct rk_bytes body;  /* record: its body */
+    struct rk_bytes event; /* end: empty, or from feature level 15 on its event for the journal */
 };
 
 static inline bool sm_restore_carries_level(enum sm_command_type type)
@@ -418,8 +428,11 @@ struct sm_command_annotated {
     raft_index validated_index; /* index at which the values passed the schemas, or 0 */
     struct rk_bytes command;    /* encoded; or empty, if the caller appends it */
 };
-/* Whether this type of command can change keys or an app's definition, and so may be the innermost command of the wrapper. */
-bool sm_command_may_be_annotated(enum sm_command_type type);
+struct sm_command;
+/* Whether the command can change keys or is an event of the journal, and so may be the innermost command of the wrapper. Below
+ * feature level 15, the only such events are the definitions and freezes of apps. */
+bool sm_command_may_be_annotated(const struct sm_command *command);
+bool sm_command_changes_keys(enum sm_command_type type);
 /* Returns the command inside a valid SM_COMMAND_ANNOTATED, and any other bytes unchanged. */
 struct rk_bytes sm_command_unannotated(struct rk_bytes command);
 /* Sets the time in a valid SM_COMMAND_ANNOTATED to `wall_ms` if the two differ by more than `skew_max_ms`. Returns
@@ -514,33 +527,6 @@ static inline struct rk_bytes sm_command_unguarded(struct rk_bytes command)
 
     return (struct rk_bytes){.data = command.data + skip, .size = command.size - skip};
 }
-
-/* ACL_SET and ACL_DELETE take basic tokens and policies (acl/store.h). The others need feature level 6:
- *   ACL_PUT_BASIC   like ACL_SET, which it falls back to, but with the higher token limit
- *   ACL_PUT         stores any object
- *   ACL_LOGIN       creates a token of an auth method, and needs no ACL token
- *   ACL_REMOVE      deletes any object. An auth method takes its binding rules with it and invalidates its tokens.
- *                   A token may remove itself without acl:write.
- * Any of them needs feature level 9 to store a policy with `app` rules.
- * ACL_PUT_9 is ACL_PUT for the other additions of that level: templated policies, OIDC and readable secrets.
- * ACL_PUT_10 is ACL_PUT for an auth method whose configuration needs level 10.
- * Rejections: SM_KEY_MISSING (the object to update or its auth method does not exist), SM_KEY_EXISTS (the ID, name
- * or secret is in use), SM_TOO_MANY_SERVICES (the table is full). A bootstrap is rejected with SM_STALE_INDEX, and
- * the index of the last bootstrap in modify_index. */
-struct sm_command_acl {
-    enum acl_table table;
-    struct rk_uuid id;
-    raft_index index;       /* create index of the replaced object, or last bootstrap index, or 0 */
-    struct rk_bytes record; /* empty for a deletion */
-    struct rk_bytes management; /* bootstrap only: the global-management record */
-};
-
-/* Removes those of the listed tokens that are invalid at `wall_ms`. Only the leader proposes it. */
-enum { SM_ACL_PURGE_MAX = 256 };
-struct sm_command_acl_purge {
-    uint64_t wall_ms;
-    struct rk_bytes accessors; /* at most SM_ACL_PURGE_MAX */
-};
 
 /* -- apps (apps/apps.h) -- */
 
@@ -648,6 +634,7 @@ struct sm_command {
         struct sm_command_once once;
         struct sm_command_restore restore;
         struct sm_command_feature_level feature_level;
+        struct sm_command_journal journal;
         struct sm_command_node node;
         struct sm_command_rename rename;
         struct sm_command_extra extra;

@@ -22,6 +22,7 @@ enum {
     SM_EVIDENCE_LEVEL = 11,   /* rollouts need evidence of success, step back, and can be frozen */
     SM_INCONCLUSIVE_LEVEL = 12, /* a rollout can pause for lack of evidence */
     SM_QUEUES_LEVEL = 14,       /* sessions wait for locks in queues */
+    SM_JOURNAL_LEVEL = 15,      /* journal/journal.h */
     SM_LIFE_LEVEL = 15,         /* registry/life.h, check_owner.h and registry_host_adopt() */
 };
 

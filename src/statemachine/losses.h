@@ -9,7 +9,7 @@
 /* A session that held locks, and that ended without being destroyed. */
 struct sm_lost_session {
     struct rk_uuid id;
-    enum { SM_LOST_TO_TTL, SM_LOST_TO_CHECK, SM_LOST_TO_NODE } cause;
+    const char *cause; /* a constant */
     uint64_t locks_count;
     char host[SESSION_HOST_SIZE_MAX + 1]; /* its creator's host, or else its node */
 };

@@ -73,6 +73,7 @@ struct sm_root {
     const struct omap_node *catalog;        /* see catalog.c */
     const struct omap_node *schemas;        /* see schemas.h */
     struct registry_root registry;          /* the service catalog and ACLs */
+    const struct omap_node *journal;        /* see journal/journal.h */
     const struct omap_node *tombstones;     /* the young generation; see tombstones.h */
     const struct omap_node *tombstones_old; /* the old generation, which is dropped next */
     uint64_t version;                       /* increases with every publication that has changes */

@@ -43,6 +43,7 @@ struct omap *sm_map(struct sm *sm, uint32_t i)
         &sm->schemas,
         &sm->versions.records,
         &sm->versions.notes,
+        &sm->journal.rows,
         &sm->apps.rows,
         &sm->apps.orders,
         &sm->token_clients,
@@ -80,7 +81,9 @@ struct sm *sm_new(void)
     rk_buf_init(&sm->losses.sessions, SM_LOSSES_SIZE_MAX);
     sm->registry.on_check_lost = sm_ties_lose;
     sm->registry.on_instance_left = instance_left;
+    sm->registry.on_check_stored = journal_check_stored;
     sm->registry.owner = sm;
+    sm->apps.on_rollout_stored = journal_rollout_stored;
     sm->answer_cost_max = SM_TXN_COST_MAX;
     sm->feature_level = SM_FIRST_LEVEL;
     sm->is_changed = true;
@@ -139,7 +142,12 @@ void sm_apply_command(struct sm *sm, const struct sm_place *place, const struct 
         }
     }
     sm->cause = kind->cause;
-    kind->apply(sm, place, command, ret);
+    const enum journal_action action = journal_action_of(command);
+    if (action != JOURNAL_NO_ACTION && sm->journal.rows.root != NULL) {
+        journal_apply_action(sm, place, command, action, ret);
+    } else {
+        kind->apply(sm, place, command, ret);
+    }
 }
 
 static enum rk_status entry_begin(struct sm *sm, const struct sm_place *place,
@@ -271,6 +279,7 @@ struct sm_root sm_view(const struct sm *sm)
         .catalog = sm->catalog.root,
         .schemas = sm->schemas.root,
         .registry = registry_view(&sm->registry),
+        .journal = sm->journal.rows.root,
         .tombstones = sm->tombstones.young.root,
         .tombstones_old = sm->tombstones.old.root,
         .version = sm->heap.version - 1,

@@ -9,6 +9,7 @@
 #include "statemachine/apps/store.h"
 #include "statemachine/command.h"
 #include "statemachine/history.h"
+#include "statemachine/journal/store.h"
 #include "statemachine/losses.h"
 #include "statemachine/sm.h"
 #include "statemachine/tombstones.h"
@@ -43,6 +44,7 @@ struct sm {
     struct sm_history history;
     struct sm_versions versions;
     struct sm_apps apps;
+    struct sm_journal journal;
     uint64_t answer_cost_max;             /* size limit of a transaction's response; see txn.h */
     raft_index restored_index;            /* index of the last restore since startup, or 0 */
     uint64_t lineage;                     /* the version at which it replaced its predecessor */
@@ -76,7 +78,7 @@ struct sm {
 };
 
 /* sm.c: access to every map by number. */
-enum { SM_MAPS_COUNT = 23 };
+enum { SM_MAPS_COUNT = 24 };
 struct omap *sm_map(struct sm *sm, uint32_t i);
 
 /* sm_kv.c: keys. */

@@ -245,7 +245,8 @@ void sm_lock_sweep_delays(struct sm *sm, uint64_t time_ms)
 
 /* --- the end of a lock --- */
 
-static void delay_if_protected(struct sm *sm, const struct omap_item *item)
+/* The lock is about to end, although its holder has not released it. */
+static void force_end(struct sm *sm, const struct omap_item *item)
 {
     const struct sm_place *place = &sm->versions.entry.place;
     struct omap_entry lock;
@@ -257,6 +258,7 @@ static void delay_if_protected(struct sm *sm, const struct omap_item *item)
     if (delay_ms > 0) {
         delay_set(sm, place->index, lock.key, sm_time_add(place->time_ms, delay_ms));
     }
+    journal_lock_ended(sm, item);
 }
 
 void sm_lock_drop(struct sm *sm, struct rk_bytes key, bool is_forced)
@@ -267,7 +269,7 @@ void sm_lock_drop(struct sm *sm, struct rk_bytes key, bool is_forced)
 
     if (sm_lock_holder(sm, key, &holder, &index)) {
         if (is_forced) {
-            delay_if_protected(sm, omap_find(sm->locks.root, key));
+            force_end(sm, omap_find(sm->locks.root, key));
         }
         (void)omap_delete(&sm->locks, key);
         (void)omap_delete(&sm->held, held_make(&held, &holder, key));
@@ -283,7 +285,7 @@ void sm_lock_drop_prefix(struct sm *sm, struct rk_bytes prefix)
     for (struct omap_place at = omap_first_after(sm->locks.root, start);
          at.item != NULL && rk_bytes_has_prefix(omap_item_key(at.item), prefix);
          at = omap_next(sm->locks.root, at)) {
-        delay_if_protected(sm, at.item);
+        force_end(sm, at.item);
     }
     (void)omap_delete_prefix(&sm->locks, prefix);
 }

@@ -95,20 +95,27 @@ uint64_t sm_session_delay_ms(const struct sm *sm, const struct rk_uuid *id)
                : 0;
 }
 
-static void loss_note(struct sm *sm, const struct omap_entry *entry, uint64_t locks_count)
+static const char *loss_cause(const struct sm *sm, const struct omap_entry *entry,
+                              struct rk_bytes name)
 {
-    const struct session_record record = record_of(entry);
-    const struct sm_root root = sm_view(sm);
-    struct sm_lost_session lost = {.cause = SM_LOST_TO_TTL, .locks_count = locks_count};
     struct registry_item node;
     struct sm_node member;
 
-    if (sm->cause != SM_CAUSE_EXPIRE || entry->flags == SM_SESSION_OVERDUE) {
-        const bool has_node =
-            sm_node_get(&root, record.node, &member) ||
-            registry_get(&root.registry, REGISTRY_NODE, record.node, rk_bytes_of(""), &node);
-        lost.cause = has_node ? SM_LOST_TO_CHECK : SM_LOST_TO_NODE;
+    if (sm->cause == SM_CAUSE_EXPIRE && entry->flags != SM_SESSION_OVERDUE) {
+        return "ttl_expired";
     }
+    const struct sm_root root = sm_view(sm);
+    return sm_node_get(&root, name, &member) ||
+                   registry_get(&root.registry, REGISTRY_NODE, name, rk_bytes_of(""), &node)
+               ? "check_failed"
+               : "node_removed";
+}
+
+static void loss_note(struct sm *sm, const struct omap_entry *entry, uint64_t locks_count)
+{
+    const struct session_record record = record_of(entry);
+    struct sm_lost_session lost = {.cause = sm->journal.loss_cause, .locks_count = locks_count};
+
     memcpy(lost.id.bytes, entry->key.data, RK_UUID_SIZE);
     rk_bytes_copy(lost.host, record.host.size > 0 ? record.host : record.node);
     rk_buf_append(&sm->losses.sessions, &lost, sizeof(lost));
@@ -126,6 +133,9 @@ void sm_session_end(struct sm *sm, const struct sm_place *place, const struct rk
     const uint64_t delay_ms = sm_session_delay_ms(sm, id);
     const uint64_t locks_before = omap_total(sm->locks.root).count;
 
+    if (sm->cause != SM_CAUSE_SESSION_DESTROY) {
+        sm->journal.loss_cause = loss_cause(sm, &entry, record.node);
+    }
     sm_queue_end_session(sm, id);
     sm_lock_drop_all(sm, place->index, id, record.behavior == SESSION_DELETE,
                      delay_ms > 0 ? sm_time_add(place->time_ms, delay_ms) : 0);
@@ -133,6 +143,7 @@ void sm_session_end(struct sm *sm, const struct sm_place *place, const struct rk
     if (locks_count > 0 && sm->cause != SM_CAUSE_SESSION_DESTROY) {
         loss_note(sm, &entry, locks_count);
     }
+    sm->journal.loss_cause = NULL;
     deadline_set(sm, id, entry.flags, 0);
     sm_ties_remove(sm, &record, id);
     (void)omap_delete(&sm->sessions, id_bytes(id));

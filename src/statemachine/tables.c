@@ -55,6 +55,7 @@ void sm_table_totals(const struct sm_root *root, struct omap_total ret[SM_IMAGE_
         [SM_IMAGE_VERSIONS_NOTES] = omap_total(root->versions.notes),
         [SM_IMAGE_APPS] = omap_total(root->apps.rows),
         [SM_IMAGE_QUEUES] = omap_total(root->queues),
+        [SM_IMAGE_JOURNAL] = omap_total(root->journal),
     };
 
     memcpy(ret, totals, sizeof(totals));

@@ -31,11 +31,12 @@ enum sm_image_type {
     SM_IMAGE_VERSIONS_STATE = 15,
     SM_IMAGE_VERSIONS = 16,
     SM_IMAGE_VERSIONS_NOTES = 17,
-    SM_IMAGE_APPS = 18,   /* needs feature level 9 */
-    SM_IMAGE_QUEUES = 19, /* needs feature level 14; a restore omits it */
+    SM_IMAGE_APPS = 18,    /* needs feature level 9 */
+    SM_IMAGE_QUEUES = 19,  /* needs feature level 14; a restore omits it */
+    SM_IMAGE_JOURNAL = 20, /* needs feature level 15; a restore omits it */
 
     /* From SM_IMAGE_KV on, all types hold entries, except the level, the history and SM_IMAGE_VERSIONS_STATE. */
-    SM_IMAGE_TABLE_TYPE_MAX = SM_IMAGE_QUEUES,
+    SM_IMAGE_TABLE_TYPE_MAX = SM_IMAGE_JOURNAL,
 };
 
 /* Stores the totals of each table at the index of its type. Types that are not tables get zeros. */

@@ -79,6 +79,7 @@ class Tour:
         self.send("PUT", revert)
         self.send("DELETE", "history/kv/old/a")
         self.send("GET", f"kv/old/a?at={index}", status=410)
+        self.get("log?limit=1000", f"log?since={index}&kind=key,history&limit=1")
 
     def apps(self):
         definition = {"Layers": [{"Name": "shop.yaml"}, {"Name": "shop/", "Optional": True}],

@@ -414,8 +414,9 @@ static void acl_delete_finish(struct api_call *call, const struct sm_result *res
 #define CHANGE(method_, path_, rest_, verb, more)                                            \
     {                                                                                        \
         .method = (method_), .path = (path_), .needs = NEEDS(ACL, WRITE), .is_of_acl = true, \
-        .rest = (rest_), .rest_is_name = true, .parameters = PARAMETERS_WRITE | (more),      \
-        .begin = verb##_begin, .finish_write = acl_##verb##_finish                           \
+        .takes_message = true, .rest = (rest_), .rest_is_name = true,                        \
+        .parameters = PARAMETERS_WRITE | (more), .begin = verb##_begin,                      \
+        .finish_write = acl_##verb##_finish                                                  \
     }
 
 const struct api_route acl_routes[] = {
@@ -483,6 +484,7 @@ const struct api_route acl_routes[] = {
      .body_limit = 32 << 10,
      .is_of_acl = true,
      .parameters = PARAMETERS_WRITE,
+     .takes_message = true,
      .begin = acl_config_begin,
      .finish_write = acl_delete_finish},
     {.path = NULL},

@@ -9,9 +9,11 @@
 #include "api/router.h"
 #include "api/warning.h"
 #include "base/array.h"
+#include "base/feature_levels.h"
 #include "base/heap.h"
 #include "base/net/local_proxy.h"
 #include "base/text/parse.h"
+#include "base/utf8.h"
 #include "registry/check.h"
 
 #define DEFAULT_REASON(of)                     \
@@ -19,8 +21,19 @@
     ", but no reason was provided. This is a default message."
 #define OF_SERVICE .name = "Service Maintenance Mode", .default_reason = DEFAULT_REASON("service")
 
+/* The reason serves as the message of a request that has none. */
+static void message_default(struct api_call *call)
+{
+    const struct rk_bytes reason = rk_bytes_of(call->parameters.reason);
+
+    if (call->message.size == 0 && call->root->feature_level >= RK_FEATURE_LEVEL_MAX) {
+        rk_buf_append(&call->message, reason.data,
+                      rk_utf8_prefix_size(reason.data, reason.size, SM_AUTHOR_MESSAGE_SIZE_MAX));
+    }
+}
+
 /* Parses ?enable like Go's strconv.ParseBool. Returns false with an error response if it is invalid. */
-static bool enable_take(const struct api_call *call, struct http_response *response, bool *ret)
+static bool enable_take(struct api_call *call, struct http_response *response, bool *ret)
 {
     static const char *const words[] = {"1", "t", "T", "true",  "TRUE",  "True",
                                         "0", "f", "F", "false", "FALSE", "False"};
@@ -42,6 +55,7 @@ static bool enable_take(const struct api_call *call, struct http_response *respo
         return false;
     }
     *ret = at < WORDS_COUNT / 2;
+    message_default(call);
     return true;
 }
 
@@ -282,6 +296,7 @@ static void catalog_maintenance_finish(struct api_call *call, const struct sm_re
 const struct api_route agent_maintenance_routes[] = {
     {.method = HTTP_PUT,
      .path = "/v1/agent/service/maintenance/",
+     .takes_message = true,
      .needs = NEEDS_TO_WRITE(SERVICE),
      .body_limit = BODY_IGNORED,
      .rest = "service",
@@ -292,6 +307,7 @@ const struct api_route agent_maintenance_routes[] = {
      .finish_write = agent_service_finish},
     {.method = HTTP_PUT,
      .path = "/v1/agent/maintenance",
+     .takes_message = true,
      .needs = NEEDS_TO_WRITE(NODE),
      .body_limit = BODY_IGNORED,
      .parameters = PARAMETERS_MAINTENANCE | PARAMETER(host),
@@ -299,6 +315,7 @@ const struct api_route agent_maintenance_routes[] = {
      .finish_write = node_maintenance_finish},
     {.method = HTTP_PUT,
      .path = "/v1/catalog/maintenance/",
+     .takes_message = true,
      .needs = NEEDS_TO_WRITE(SERVICE),
      .body_limit = BODY_IGNORED,
      .rest = "service",

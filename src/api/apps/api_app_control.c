@@ -337,7 +337,7 @@ void app_control_finish(struct api_call *call, const struct sm_result *result,
 
 #define CONTROL(more_parameters)                                                                \
     .parameters = PARAMETERS_LOCAL | PARAMETER(pretty) | PARAMETER(expect) | (more_parameters), \
-    .body_limit = BODY_IGNORED, .finish_write = app_control_finish
+    .takes_message = true, .body_limit = BODY_IGNORED, .finish_write = app_control_finish
 
 const struct api_route app_control_routes[] = {
     {.method = HTTP_PUT,

@@ -346,6 +346,7 @@ const struct api_route app_definition_routes[] = {
      .finish_write = write_finish},
     {.method = HTTP_DELETE,
      APP_PATH("/v1/apps/definition/"),
+     .takes_message = true,
      .needs = NEEDS_TO_WRITE(APP),
      .parameters = PARAMETERS_LOCAL | PARAMETER(pretty) | PARAMETER(app_cas),
      .begin = delete_begin,

@@ -226,6 +226,7 @@ const struct api_route app_freeze_routes[] = {
      .begin = set_begin},
     {.method = HTTP_DELETE,
      FREEZE_WRITE,
+     .takes_message = true,
      .needs = NEEDS_TO_WRITE(APP),
      .parameters = PARAMETERS_LOCAL | PARAMETER(pretty),
      .begin = lift_begin},

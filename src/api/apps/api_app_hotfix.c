@@ -230,6 +230,7 @@ const struct api_route app_hotfix_routes[] = {
      .finish_read = users_finish},
     {.method = HTTP_PUT,
      APP_PATH("/v1/apps/hotfix/"),
+     .takes_message = true,
      .needs = NEEDS_TO_WRITE(APP),
      .parameters = PARAMETERS_LOCAL | PARAMETER(pretty) | PARAMETER(document) |
                    PARAMETER(used_key) | PARAMETER(raw),

@@ -7,6 +7,7 @@
 #include "api/answer_list.h"
 #include "api/app_names.h"
 #include "api/app_warnings.h"
+#include "api/apps/app_actions.h"
 #include "api/apps/app_chain.h"
 #include "api/apps/app_change.h"
 #include "api/apps/app_freeze.h"
@@ -353,6 +354,7 @@ static void status_finish(struct api_call *call, const struct sm_root *root,
         app_version_look_up(root, request_key(call), call->memo, &substitute);
     summary_open(listing, has_substitute ? &substitute : NULL);
     app_recovery_render(&listing->list.json, &listing->view, &listing->rollout);
+    app_last_action_render(&listing->list.json, &listing->view);
     if (call->parameters.warnings) { /* optional, because they take a merge */
         app_warnings_report(&listing->list.json, call->access, root, &listing->view.app.definition);
     }

@@ -1,6 +1,7 @@
 #include "api/apps/app_response.h"
 
 #include "api/answer.h"
+#include "api/apps/app_actions.h"
 #include "api/attribution.h"
 #include "base/text/parse.h"
 #include "settings/settings.h"
@@ -125,6 +126,7 @@ void app_version_render(struct rk_json *json, const struct app_view *view,
     rk_json_member_u64(json, "CauseIndex", version->cause_index);
     attribution_time_render(json, version->wall_ms);
     attribution_render(json, is_readable ? &version->author : &nobody);
+    app_withdrawal_render(json, view, version);
     layers_render(json, view->access, &version->layers);
     rk_json_member_u64(json, "Size", is_readable ? version->document.size : 0);
     rk_json_member_text(json, "Stage", sm_app_stage_text(view->root, &view->app, version->number));

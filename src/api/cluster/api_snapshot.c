@@ -110,6 +110,7 @@ const struct api_route snapshot_routes[] = {
      .finish_read = snapshot_get_finish},
     {.method = HTTP_PUT,
      .path = "/v1/snapshot",
+     .takes_message = true,
      .needs = NEEDS(ACL, WRITE),
      .parameters = RESTORE_PARAMETERS,
      .begin = snapshot_put_begin,
@@ -117,6 +118,7 @@ const struct api_route snapshot_routes[] = {
     /* Consul would ignore ?keep-tokens, but it rejects this path. */
     {.method = HTTP_PUT,
      .path = "/v1/snapshot/restore",
+     .takes_message = true,
      .needs = NEEDS(ACL, WRITE),
      .parameters = RESTORE_PARAMETERS,
      .begin = snapshot_put_begin,

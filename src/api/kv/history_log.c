@@ -117,22 +117,6 @@ struct page {
     struct sm_version versions[]; /* point into the root */
 };
 
-static const char *cause_text(uint8_t cause)
-{
-    switch (cause) {
-    case SM_CAUSE_NONE:
-        return "unknown";
-    case SM_CAUSE_DELETE_PREFIX:
-        return "delete";
-    case SM_CAUSE_EXPIRE:
-        return "expiry";
-    case SM_CAUSE_TXN:
-        return "transaction";
-    default:
-        return sm_cause_text(cause);
-    }
-}
-
 static void version_render(struct rk_json *json, const struct sm_version *version)
 {
     rk_json_object_begin(json);
@@ -142,7 +126,7 @@ static void version_render(struct rk_json *json, const struct sm_version *versio
     }
     rk_json_member_u64(json, "Index", version->index);
     attribution_time_render(json, version->wall_ms);
-    rk_json_member_text(json, "Cause", cause_text(version->cause));
+    rk_json_member_text(json, "Cause", attribution_cause_text(version->cause));
     if (version->author.is_outside_sync) {
         rk_json_member_bool(json, "OutsideSync", true);
     }

@@ -42,6 +42,7 @@ enum restore_choice { RESTORE_BY_ORIGIN, RESTORE_KEEP, RESTORE_REPLACE };
 /* CLIENT_RESTORE: the backup to restore, and the result. */
 struct client_restore {
     struct restore_undo *undo; /* borrowed; NULL: the present state is not stored */
+    struct rk_bytes author;    /* borrowed; encoded, or empty below feature level 15 */
     char undo_path[PATH_MAX];
     bool is_undo_behind; /* the file lacked the last writes when the restore went on */
     char cluster_id[33];

@@ -39,6 +39,7 @@ static void encode(const struct client_request *request, const struct wire_envel
     struct wire_admin admin = {
         .envelope = *envelope,
         .target = {.data = (const uint8_t *)http->target, .size = (uint32_t)strlen(http->target)},
+        .author = rk_buf_bytes(&request->admin->call->author),
         .body = http->body,
     };
 

@@ -99,6 +99,7 @@ struct admin_job *admin_job_of_client(struct client_request *request, struct nod
     job->status = status;
     job->request = request;
     job->call = request->admin->call;
+    job->author = rk_buf_bytes(&job->call->author);
     return job;
 }
 
@@ -124,6 +125,7 @@ static struct admin_job *job_new(struct http_exchange *exchange, const struct wi
 
     job->exchange = exchange;
     job->from = admin->envelope.from;
+    job->author = admin->author;
     job->call = rk_heap_alloc(sizeof(*job->call));
     rk_buf_init(&job->target, RK_TARGET_SIZE_MAX + 1);
     rk_buf_append(&job->target, admin->target.data, admin->target.size);

@@ -11,6 +11,7 @@
 struct admin_job {
     struct node_status *status; /* borrowed; the response is rendered from its view */
     struct api_call *call;      /* call->admin is the parsed request */
+    struct rk_bytes author;     /* encoded, or empty; borrowed from the request */
     struct admin_outcome outcome;
     struct client_request *request; /* NULL: the request was forwarded */
 

@@ -12,8 +12,30 @@
 #include "node/membership/member_change.h"
 #include "node/peer/member_health.h"
 #include "node/peer/peers.h"
+#include "node/propose/journal_feed.h"
 
 enum { ID_BITS = 53 }; /* a JSON number holds such an ID exactly */
+
+/* Adds the request to the journal. `member` is the existing one that it concerns, or NULL. */
+static void request_record(const struct admin_serve *serve, const struct admin_job *job,
+                           const struct admin_item *item, const struct member *member)
+{
+    static const enum journal_action actions[] = {
+        [ADMIN_ADD] = JOURNAL_MEMBER_ADD,          [ADMIN_PROMOTE] = JOURNAL_MEMBER_PROMOTE,
+        [ADMIN_REMOVE] = JOURNAL_MEMBER_REMOVE,    [ADMIN_REPLACE] = JOURNAL_MEMBER_REPLACE,
+        [ADMIN_MOVE] = JOURNAL_MEMBER_UPDATE,      [ADMIN_REPAIR] = JOURNAL_MEMBER_REPAIR,
+        [ADMIN_TRANSFER] = JOURNAL_LEADER_TRANSFER};
+    const enum admin_type type = job->call->admin->type;
+    struct journal_event event = {
+        .action = actions[type],
+        .name = rk_bytes_of(member != NULL ? member->name : item->name),
+        .id = rk_bytes_of(type == ADMIN_REPLACE ? item->name : item->peer_address)};
+
+    if (sm_author_decode(job->author, &event.author) != RK_OK) {
+        event.author = (struct sm_author){.has_accessor = false};
+    }
+    journal_feed_propose(serve->proposals, &event);
+}
 
 /* -- membership changes -- */
 
@@ -32,6 +54,7 @@ static void begin_change(struct admin_serve *serve, struct admin_job *job)
     const struct node_context *context = serve->proposals->context;
     struct admin_request *request = job->call->admin;
     struct member_facts facts;
+    const struct membership before = context->membership;
     struct membership next;
 
     RK_ASSERT(serve->change == NULL);
@@ -46,6 +69,10 @@ static void begin_change(struct admin_serve *serve, struct admin_job *job)
     if (proposals_add_membership(serve->proposals, &next) != RK_OK) {
         admin_job_refuse(job, ADMIN_IN_FLIGHT); /* a leadership transfer or a restore */
         return;
+    }
+    for (uint32_t i = 0; i < request->items_count; i++) {
+        const struct admin_item *item = &request->items[i];
+        request_record(serve, job, item, item->who[0] != '\0' ? member_find(&before, item) : NULL);
     }
     serve->change = job;
     serve->change_index = context->membership_index;
@@ -86,8 +113,9 @@ static void begin_transfer(struct admin_serve *serve, struct admin_job *job)
     struct raft_event event = {.type = RAFT_EVENT_TRANSFER};
 
     RK_ASSERT(serve->transfer == NULL);
+    const struct member *target =
+        request->items_count > 0 ? member_find(&context->membership, &request->items[0]) : NULL;
     if (request->items_count > 0) {
-        const struct member *target = member_find(&context->membership, &request->items[0]);
         if (target == NULL) {
             memcpy(job->outcome.who, request->items[0].who, sizeof(job->outcome.who));
             admin_job_refuse(job, ADMIN_UNKNOWN_NODE);
@@ -98,6 +126,10 @@ static void begin_transfer(struct admin_serve *serve, struct admin_job *job)
             return;
         }
         event.peer = target->id;
+    }
+    /* A leader that is handing over appends nothing, so the request is recorded before its outcome is known. */
+    if (context->view.config->voters_count > 1 && (target == NULL || target->is_voter)) {
+        request_record(serve, job, &request->items[0], target);
     }
     const enum rk_status status = consensus_step(serve->proposals->consensus, &event);
     if (status != RK_OK) {
@@ -151,6 +183,7 @@ static void repair(struct admin_serve *serve, struct admin_job *job)
     memcpy(item->name, member->name, sizeof(item->name));
     memcpy(item->peer_address, member->peer_address, sizeof(item->peer_address));
     job->outcome.index = context->membership_index;
+    request_record(serve, job, item, member);
     rk_log(RK_LOG_INFO, "members", "repair", RK_TEXT("member", member->name), RK_END);
     admin_job_finish(job, RK_OK);
 }

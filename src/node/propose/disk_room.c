@@ -104,6 +104,7 @@ enum disk_room disk_room_needed(const struct sm *sm, struct rk_bytes command)
     case SM_COMMAND_QUEUE_LEAVE:
     case SM_COMMAND_EXPIRE:
     case SM_COMMAND_EXPIRE_KEYS:
+    case SM_COMMAND_JOURNAL:
     case SM_COMMAND_NODE_SET:
     case SM_COMMAND_NODE_CLEAR:
     case SM_COMMAND_CHECK_SET:

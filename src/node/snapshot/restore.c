@@ -12,6 +12,7 @@
 #include "node/propose/proposals.h"
 #include "node/propose/quota.h"
 #include "node/propose/restore_gate.h"
+#include "statemachine/journal/journal.h"
 
 enum { UNDO_STALL_MS = 10000, UNDO_AGAIN_MS = 2000, UNDO_POLL_MS = 5 };
 
@@ -133,9 +134,24 @@ static void send_begin(struct node_restore *restore)
 
 static void send_end(struct node_restore *restore)
 {
+    const struct backup_about *about = &restore->progress.source->summary.about;
+    struct journal_event event = {
+        .action = JOURNAL_RESTORE,
+        .numbers = {about->id.index, rk_min_u64(about->made_ms, SM_WALL_MS_MAX)}};
+    struct rk_buf encoded;
+
+    rk_buf_init(&encoded, RK_COMMAND_SIZE_MAX);
+    if (sm_author_decode(restore->progress.request->restore->author, &event.author) != RK_OK) {
+        event.author = (struct sm_author){.has_accessor = false};
+    }
+    if (context_serving_level(restore->env->context) >= RK_FEATURE_LEVEL_MAX) {
+        journal_event_write(&encoded, &event);
+    }
     restore->progress.is_ending = true;
     send_part(restore, &(struct sm_command){.type = SM_COMMAND_RESTORE_END,
-                                            .restore = {.id = restore->progress.id}});
+                                            .restore = {.id = restore->progress.id,
+                                                        .event = rk_buf_bytes(&encoded)}});
+    rk_buf_done(&encoded);
 }
 
 /* --- storing the state that the restore replaces --- */

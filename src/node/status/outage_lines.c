@@ -5,6 +5,7 @@
 #include "base/equal.h"
 #include "base/log.h"
 #include "registry/mark.h"
+#include "statemachine/journal/journal.h"
 #include "statemachine/versions/versions.h"
 
 static const char *const events[OUTAGE_EVENTS] = {"service_down", "service_up", "locks_lost"};
@@ -46,7 +47,11 @@ void outage_reason_set_check(struct outage_reason *reason, const struct registry
 uint64_t outage_wall_ms(const struct sm_root *root)
 {
     const struct sm_versions_state *clock = &root->versions.state;
+    const struct journal_state journal = journal_state_get(root->journal);
 
+    if (journal.began_ms != 0) {
+        return journal_wall_ms(&journal, root->time_ms);
+    }
     return clock->is_enabled ? sm_versions_wall_ms(clock, root->time_ms) : rk_wall_ms();
 }
 
@@ -67,7 +72,6 @@ void outage_lines_service(struct outage_lines *lines, enum outage_event event, c
 
 void outage_lines_sessions(struct outage_lines *lines, const struct sm *sm)
 {
-    static const char *const causes[] = {"ttl_expired", "check_failed", "node_removed"};
     const struct sm_losses *losses = sm_losses(sm);
     struct sm_lost_session lost;
     char id[RK_UUID_TEXT_SIZE];
@@ -82,7 +86,7 @@ void outage_lines_sessions(struct outage_lines *lines, const struct sm *sm)
         rk_uuid_format(&lost.id, id);
         timestamp_format(outage_wall_ms(&root), at);
         rk_log(RK_LOG_INFO, "session", events[OUTAGE_LOCKS_LOST], RK_TEXT("session", id),
-               RK_TEXT("cause", causes[lost.cause]), RK_TEXT("at", at), RK_TEXT("host", lost.host),
+               RK_TEXT("cause", lost.cause), RK_TEXT("at", at), RK_TEXT("host", lost.host),
                RK_U64("locks", lost.locks_count), RK_END);
     }
     lines->counts[OUTAGE_LOCKS_LOST] += losses->sessions_count;

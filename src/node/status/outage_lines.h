@@ -27,7 +27,7 @@ struct outage_reason {
 
 /* Sets the cause, the status and the check from a critical check. */
 void outage_reason_set_check(struct outage_reason *reason, const struct registry_item *check);
-/* Returns the Unix time of the last entry in `root`. Without key history, it is the current time. */
+/* Returns the Unix time of the last entry in `root`. Without a journal or key history, it is the current time. */
 uint64_t outage_wall_ms(const struct sm_root *root);
 
 void outage_lines_service(struct outage_lines *lines, enum outage_event event, const char *service,

@@ -83,6 +83,17 @@ static void search_end(struct outages *outages, const struct sm_root *root,
                              search->was_up ? OUTAGE_SERVICE_DOWN : OUTAGE_SERVICE_UP,
                              search->service, reason);
     }
+    if (search->was_up != (instance != NULL) && outages->on_change != NULL) {
+        outages->on_change(outages->context,
+                           &(struct journal_event){.action = search->was_up ? JOURNAL_SERVICE_DOWN
+                                                                            : JOURNAL_SERVICE_UP,
+                                                   .name = entry.key,
+                                                   .node = rk_bytes_of(reason->host),
+                                                   .id = rk_bytes_of(reason->instance),
+                                                   .cause = rk_bytes_of(reason->cause),
+                                                   .numbers = {reason->status, index},
+                                                   .wall_ms = reason->wall_ms});
+    }
     if (is_absent) {
         (void)omap_delete(&outages->services, entry.key);
     } else {
@@ -313,5 +324,8 @@ bool outages_turn(struct outages *outages, const struct sm *sm, raft_index repla
     outage_lines_turn(&outages->lines, now_ms);
     follow_state(outages, sm, replayed_index);
     advance(outages, sm, OUTAGES_TURN_SLICE);
+    if (!has_work(outages)) {
+        outages->judged_index = outages->seen_index;
+    }
     return has_work(outages);
 }

@@ -8,11 +8,16 @@
 #define RK_NODE_STATUS_OUTAGES_H
 
 #include "node/status/outage_lines.h"
+#include "statemachine/journal/journal.h"
 
 enum { OUTAGES_ENTRY_SLICE = 64, OUTAGES_TURN_SLICE = 256 }; /* in services, instances and checks */
 
 struct outages {
     struct outage_lines lines;
+    /* Gets each change, even those that are not logged. May be NULL. */
+    void (*on_change)(void *context, const struct journal_event *event);
+    void *context;
+    raft_index judged_index; /* on_change has got all changes up to here */
     struct omap_heap heap;
     /* name -> the witness as NODE 0 ID, or nothing if the service is down; flags: the since_index of its last search */
     struct omap services;

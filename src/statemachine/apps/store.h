@@ -13,6 +13,9 @@ struct sm_apps {
     struct omap rows; /* rows.h describes both maps */
     struct omap orders;
     struct registry *registry;
+    /* Called with registry->owner whenever an edit stores a rollout. May be NULL. */
+    void (*on_rollout_stored)(void *owner, struct rk_bytes app, const struct sm_rollout *before,
+                              const struct sm_rollout *after);
     struct rk_buf value; /* scratch space for a row */
 
     /* The current entry. */

@@ -41,6 +41,11 @@ void sm_edit_store(struct sm_edit *edit)
 {
     struct app_key key;
 
+    if (edit->apps->on_rollout_stored != NULL) {
+        const struct sm_rollout before = sm_rollout_get(APPS_ROOT(edit->apps), edit->name);
+        edit->apps->on_rollout_stored(edit->apps->registry->owner, edit->name, &before,
+                                      &edit->rollout);
+    }
     if (edit->rollout.state != SM_ROLLOUT_NONE || sm_app_has_policy(&edit->app.definition)) {
         sm_apps_put_rollout(edit->apps, edit->name, &edit->rollout);
     } else {

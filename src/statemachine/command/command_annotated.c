@@ -1,4 +1,4 @@
-/* command_annotated.c -- wraps a write with the author, message and time that the key history and apps record.
+/* command_annotated.c -- wraps a write with the author, message and time that the key history, apps and the journal record.
  *
  *    4 u64 wall_ms              20 the author: see sm_author_encode()
  *   12 u64 validated_index         the other command
@@ -116,15 +116,21 @@ bool sm_annotation_correct_time(uint8_t *command, uint64_t wall_ms, uint64_t ske
     return is_wrong;
 }
 
-bool sm_command_may_be_annotated(enum sm_command_type type)
+bool sm_command_changes_keys(enum sm_command_type type)
 {
     const struct sm_command_kind *kind = sm_command_kind((uint8_t)type);
 
-    return type == SM_COMMAND_APP_SET || type == SM_COMMAND_APP_FREEZE ||
-           (kind != NULL && (kind->keys == SM_KEYS_DELETED || kind->keys == SM_KEYS_STORED));
+    return kind != NULL && (kind->keys == SM_KEYS_DELETED || kind->keys == SM_KEYS_STORED);
 }
 
-/* The node routes some commands by their type and does not expect a wrapper around those. */
+/* The node routes a bootstrap by its type, and does not expect a wrapper around it. */
+bool sm_command_may_be_annotated(const struct sm_command *command)
+{
+    return sm_command_changes_keys(command->type) ||
+           (command->type != SM_COMMAND_ACL_BOOTSTRAP &&
+            journal_action_of(command) != JOURNAL_NO_ACTION);
+}
+
 static bool may_be_inside(struct rk_bytes bytes)
 {
     struct sm_command inner;
@@ -132,8 +138,12 @@ static bool may_be_inside(struct rk_bytes bytes)
     if (*bytes.data == SM_COMMAND_ANNOTATED || sm_command_decode(bytes, &inner) != RK_OK) {
         return false;
     }
-    const uint8_t type = *sm_command_unguarded(bytes).data;
-    return type == SM_COMMAND_ONCE || sm_command_may_be_annotated((enum sm_command_type)type);
+    const struct rk_bytes unguarded = sm_command_unguarded(bytes);
+    if (*unguarded.data == SM_COMMAND_ONCE ||
+        sm_command_changes_keys((enum sm_command_type)unguarded.data[0])) {
+        return true; /* this spares each put another decoding */
+    }
+    return sm_command_decode(unguarded, &inner) == RK_OK && sm_command_may_be_annotated(&inner);
 }
 
 static enum rk_status decode(struct rk_bytes bytes, struct sm_command *ret)

@@ -128,6 +128,13 @@ static void set(struct sm *sm, const struct sm_place *place, const struct sm_com
                    .lock_index = is_check ? place->index : old.check_modify_index,
                });
     indexes_note(sm, place->index, is_node, is_check);
+    if (exists && is_check && node->id != 0) { /* a removal is no failure */
+        const bool is_up = node->status == SM_CHECK_PASSING;
+        journal_add(
+            &sm->journal, place,
+            (struct journal_event){.action = is_up ? JOURNAL_MEMBER_UP : JOURNAL_MEMBER_DOWN,
+                                   .name = node->name});
+    }
     const struct sm_node now = {.address = node->address};
     registry_node_move(&sm->registry, place->index, node->name, sm_node_registry_address(&now));
     registry_touch_node(&sm->registry, place->index, node->name);

@@ -48,6 +48,9 @@ static void apply(struct sm *sm, const struct sm_place *place, const struct sm_c
             sm->apps.rows.root != NULL && report.verb == REGISTRY_REPORT_STATUS &&
             registry_get(&root, REGISTRY_CHECK, report.node, report.id, &check) &&
             check.modify_index == report.modify_index;
+        if (report.verb == REGISTRY_REPORT_OVER) {
+            journal_report_over(sm, &report);
+        }
         registry_report_apply(&sm->registry, place->index, &report);
         if (is_result) {
             sm_apps_follow_check(&sm->apps, &check, report.status);

@@ -2,7 +2,7 @@
  *
  *   begin                        record                    end
  *    4 u64 id                     4 u64 id                  4 u64 id
- *   12 u64 count of records      12 u64 number
+ *   12 u64 count of records      12 u64 number             12 with bit 0 of the options: an event
  *   20 u64 digest                20 u32 type, 24 body
  *   28 u32 feature level
  *
@@ -16,6 +16,7 @@ enum {
     BEGIN_N_SIZE = 32,
     RECORD_FIXED_SIZE = 24,
     END_SIZE = 12,
+    OPTION_HAS_EVENT = 1,
 };
 
 static uint32_t begin_size(enum sm_command_type type)
@@ -28,10 +29,12 @@ static void encode(const struct sm_command *command, struct rk_buf *buf)
     const struct sm_command_restore *restore = &command->restore;
     uint8_t fixed[BEGIN_N_SIZE];
 
-    sm_command_head(fixed, command->type, restore->options);
+    sm_command_head(fixed, command->type,
+                    restore->event.size > 0 ? OPTION_HAS_EVENT : restore->options);
     rk_le_put_u64(&fixed[4], restore->id);
     if (command->type == SM_COMMAND_RESTORE_END) {
         rk_buf_append(buf, fixed, END_SIZE);
+        rk_buf_append(buf, restore->event.data, restore->event.size);
         return;
     }
     rk_le_put_u64(&fixed[12], restore->number);
@@ -52,7 +55,13 @@ static enum rk_status decode(struct rk_bytes bytes, struct sm_command *ret)
     const bool is_record = type == SM_COMMAND_RESTORE_RECORD;
     struct sm_command_restore restore = {.options = rk_le_u16(&bytes.data[2])};
 
-    if (type == SM_COMMAND_RESTORE_END ? bytes.size != END_SIZE
+    if (type == SM_COMMAND_RESTORE_END && restore.options != 0 && bytes.size > END_SIZE) {
+        struct rk_reader in = {.rest = sm_command_part(bytes, END_SIZE, bytes.size - END_SIZE)};
+        restore = (struct sm_command_restore){.event = in.rest};
+        (void)journal_event_read(&in);
+        bytes.size = rk_read_end(&in) == RK_OK ? END_SIZE : 0;
+    }
+    if (type == SM_COMMAND_RESTORE_END ? restore.options != 0 || bytes.size != END_SIZE
         : is_record                    ? bytes.size < RECORD_FIXED_SIZE
                                        : bytes.size != begin_size(type)) {
         return RK_CORRUPT;
@@ -94,8 +103,11 @@ static void record(struct sm *sm, const struct sm_place *place, const struct sm_
 static void end(struct sm *sm, const struct sm_place *place, const struct sm_command *command,
                 struct sm_result *ret)
 {
-    (void)command;
     sm_restore_apply_end(sm, place, ret);
+    if (ret->reason == SM_DONE && command->restore.event.size > 0) {
+        journal_add_action(&sm->successor->journal, place,
+                           journal_event_read(&(struct rk_reader){.rest = command->restore.event}));
+    }
 }
 
 static void show(const struct sm_command *command, struct rk_json *json)
@@ -130,4 +142,4 @@ const struct sm_command_kind sm_kind_restore_begin_7_keep = RESTORE(begin, 0);
 const struct sm_command_kind sm_kind_restore_begin_n = RESTORE(begin, SM_RESTORE_OPTIONS);
 const struct sm_command_kind sm_kind_restore_begin_n_keep = RESTORE(begin, SM_RESTORE_OPTIONS);
 const struct sm_command_kind sm_kind_restore_record = RESTORE(record, 0);
-const struct sm_command_kind sm_kind_restore_end = RESTORE(end, 0);
+const struct sm_command_kind sm_kind_restore_end = RESTORE(end, OPTION_HAS_EVENT);

@@ -217,9 +217,10 @@ static enum rk_status read_record(struct sm_image_reader *reader, uint8_t type,
         return RK_CORRUPT;
     }
     /* Reject tables above the backup's declared feature level. */
-    const uint32_t level = type == SM_IMAGE_QUEUES ? SM_QUEUES_LEVEL
-                           : type == SM_IMAGE_APPS ? SM_APPS_LEVEL
-                                                   : SM_VERSIONS_LEVEL;
+    const uint32_t level = type == SM_IMAGE_JOURNAL  ? SM_JOURNAL_LEVEL
+                           : type == SM_IMAGE_QUEUES ? SM_QUEUES_LEVEL
+                           : type == SM_IMAGE_APPS   ? SM_APPS_LEVEL
+                                                     : SM_VERSIONS_LEVEL;
     if (reader->totals != NULL && type > SM_IMAGE_REGISTRY && reader->sm->feature_level < level) {
         return RK_CORRUPT;
     }

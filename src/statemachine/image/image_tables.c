@@ -2,6 +2,7 @@
 
 #include "base/le.h"
 #include "statemachine/catalog.h"
+#include "statemachine/journal/rows.h"
 #include "statemachine/levels.h"
 #include "statemachine/once.h"
 #include "statemachine/queue_rows.h"
@@ -177,6 +178,10 @@ const struct sm_image_table sm_image_tables[IMAGE_TABLES_COUNT] = {
      .root_offset = offsetof(struct sm_root, queues),
      .map_offset = offsetof(struct sm, queues),
      .is_legal = queue_row_is_legal},
+    {.type = SM_IMAGE_JOURNAL,
+     .root_offset = offsetof(struct sm_root, journal),
+     .map_offset = offsetof(struct sm, journal.rows),
+     .is_legal = journal_row_is_legal},
 };
 
 const struct omap_node *sm_image_table_root(const struct sm_image_table *table,

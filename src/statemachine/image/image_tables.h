@@ -12,7 +12,7 @@ enum {
     IMAGE_NUMBERS_COUNT = 6,
     IMAGE_NUMBERS_SIZE = 8 + IMAGE_NUMBERS_COUNT * 8,
     IMAGE_ENTRY_FIXED_SIZE = 40,
-    IMAGE_TABLES_COUNT = 17,
+    IMAGE_TABLES_COUNT = 18,
 };
 
 /* A table is either one map of the state machine or a single record. */

@@ -8,7 +8,7 @@
  * That index becomes the create and modify index of all restored data, and the fencing token of every
  * lock, so it exceeds all earlier tokens. Sessions get their full TTL again, and other expiring items keep
  * their remaining time. No tombstones are needed, because no lower index is reported afterwards. The
- * cluster's members and feature level are kept.
+ * cluster's members, feature level and journal are kept.
  *
  * The `begin` entry chooses whether the ACL objects and the machines are kept too. A restored session expires at once if it
  * depends on a machine or a check that is gone or critical.
@@ -38,7 +38,7 @@ uint64_t sm_restore_digest(uint64_t before, uint8_t type, struct rk_bytes body);
  * far. */
 bool sm_is_restoring(const struct sm *sm);
 
-/* After the last record, copies one slice of the ACL objects and machines that the restore keeps. Returns true if more remain.
+/* After the last record, copies one slice of the ACL objects, machines and journal that the restore keeps. Returns true if more remain.
  * The end copies whatever remains, so calling this only spreads the work and never changes the result. */
 bool sm_restore_prepare(struct sm *sm);
 

@@ -26,6 +26,7 @@ struct sm_restore {
     struct sm *successor; /* taken from the reader after the last record */
     bool keeps_tokens;
     bool is_copying_tokens;
+    bool is_copying_journal;
     enum machines_phase phase;
     struct registry_key after; /* the name of the last node that this phase has visited */
 };
@@ -124,6 +125,7 @@ static bool records_end(const struct sm *sm, struct sm_restore *restore)
     const struct rk_bytes acl = {.data = &row, .size = 1};
 
     restore->successor = sm_image_reader_take(restore->reader);
+    restore->is_copying_journal = sm->journal.rows.root != NULL;
     struct registry *registry = &restore->successor->registry;
     const uint16_t options = restore->begin.options;
     restore->is_copying_tokens =
@@ -207,8 +209,11 @@ bool sm_restore_prepare(struct sm *sm)
             acl_copy(&registry->orders, sm->registry.orders.root, COPY_SLICE_SIZE);
     } else if (restore->phase != MACHINES_DONE) {
         machines_copy_slice(sm, restore);
+    } else if (restore->is_copying_journal) { /* last, so that the copying above adds no events */
+        restore->is_copying_journal = journal_copy(&restore->successor->journal, &sm->journal);
     }
-    return restore->is_copying_tokens || restore->phase != MACHINES_DONE;
+    return restore->is_copying_tokens || restore->is_copying_journal ||
+           restore->phase != MACHINES_DONE;
 }
 
 void sm_restore_apply_record(struct sm *sm, const struct sm_place *place,
@@ -273,6 +278,7 @@ void sm_restore_apply_end(struct sm *sm, const struct sm_place *place, struct sm
     RK_ASSERT(sm->successor == NULL);
     struct sm *successor = restore->successor;
     sm_versions_restore(&successor->versions, &sm->versions, successor->last_applied, place);
+    successor->versions.entry.place = *place; /* for the events that the rest may cause */
     successor->last_applied = place->index;
     successor->time_ms = place->time_ms > sm->time_ms ? place->time_ms : sm->time_ms;
     successor->kv_index = place->index;

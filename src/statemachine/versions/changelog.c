@@ -3,9 +3,9 @@
  * The position of a version is twice that of its record. The odd number before it belongs to the value that the record
  * replaced, which is listed if no record wrote it.
  */
+#include "statemachine/versions/changelog.h"
+
 #include "base/heap.h"
-#include "statemachine/versions/rows.h"
-#include "statemachine/versions/timeline.h"
 
 static void set_value(struct sm_version *version, const struct sm_kv_entry *entry)
 {
@@ -14,8 +14,8 @@ static void set_value(struct sm_version *version, const struct sm_kv_entry *entr
     version->flags = entry->flags;
 }
 
-static void read_author(const struct sm_root *root, const struct undo_record *record,
-                        struct sm_author *ret)
+void changelog_read_author(const struct sm_root *root, const struct undo_record *record,
+                           struct sm_author *ret)
 {
     struct omap_entry shared = {.value = record->author};
     struct row_key row;
@@ -43,7 +43,7 @@ static struct sm_version version_of(const struct sm_root *root, const struct und
     struct undo_record next;
     struct sm_kv_entry live;
 
-    read_author(root, record, &version.author);
+    changelog_read_author(root, record, &version.author);
     if (undo_find_after(root->versions.records, record->key, record->position, &next)) {
         if ((next.bits & UNDO_FOLLOWS) != 0) {
             set_value(&version, &next.before);
@@ -71,9 +71,8 @@ static uint64_t since_position(const struct sm_root *root, const struct sm_versi
                                         : state->restored_index);
 }
 
-/* Returns the cut after which versions are listed. If the time is ambiguous, it is the earliest one. */
-static struct timeline_cut since_cut(const struct sm_root *root,
-                                     const struct sm_versions_query *query)
+struct timeline_cut changelog_since_cut(const struct sm_root *root,
+                                        const struct sm_versions_query *query)
 {
     struct timeline_cut cuts[TIMELINE_CUTS_MAX];
 
@@ -247,9 +246,9 @@ static struct omap_cut range_end(const struct sm_versions_query *query, struct r
 }
 
 /* Visits the readable records. Skipping hidden ones takes one step per ACL rule, not one per record. */
-static void visit_readable(const struct omap_node *records, struct search *search)
+static void visit_readable(const struct omap_node *records, const struct sm_versions_query *query,
+                           struct omap_newest *walk)
 {
-    const struct sm_versions_query *query = search->query;
     const struct omap_item *item =
         undo_next_changed(records, query->scope.key, (struct omap_cut){.side = OMAP_BEFORE}, 0);
     struct row_key row;
@@ -259,7 +258,7 @@ static void visit_readable(const struct omap_node *records, struct search *searc
         const struct omap_cut end = range_end(query, key, &row);
         if (may_read(query, key)) {
             omap_visit_newest_range(records, (struct omap_cut){.key = key, .side = OMAP_BEFORE},
-                                    end, &search->walk);
+                                    end, walk);
         }
         item = omap_first_after(records, end).item;
         if (item != NULL && !rk_bytes_has_prefix(undo_key_of(item), query->scope.key)) {
@@ -268,14 +267,23 @@ static void visit_readable(const struct omap_node *records, struct search *searc
     }
 }
 
+void changelog_walk(const struct sm_root *root, const struct sm_versions_query *query,
+                    struct omap_newest *walk)
+{
+    walk->after = since_position(root, query);
+    walk->before = query->after_position == 0 ? 0 : query->after_position / 2 + 1;
+    if (query->reader == NULL) {
+        omap_visit_newest(root->versions.records, query->scope.key, walk);
+    } else {
+        visit_readable(root->versions.records, query, walk);
+    }
+}
+
 static void list_prefix(const struct sm_root *root, struct page *page)
 {
     const struct sm_versions_query *query = page->query;
     struct search search = {
-        .walk = {.after = since_position(root, query),
-                 .before = query->after_position == 0 ? 0 : query->after_position / 2 + 1,
-                 .visit = visit,
-                 .context = &search},
+        .walk = {.visit = visit, .context = &search},
         .query = query,
         .since = &page->since,
         .heap = rk_heap_zalloc(page->capacity, sizeof(struct candidate)),
@@ -283,11 +291,7 @@ static void list_prefix(const struct sm_root *root, struct page *page)
     };
     struct undo_record record;
 
-    if (query->reader == NULL) {
-        omap_visit_newest(root->versions.records, query->scope.key, &search.walk);
-    } else {
-        visit_readable(root->versions.records, &search);
-    }
+    changelog_walk(root, query, &search.walk);
     page->count = search.count;
     while (search.count > 0) {
         undo_read(search.heap[0].item, &record);
@@ -305,8 +309,10 @@ uint64_t sm_versions_position_after(const struct sm_root *root, raft_index index
 uint32_t sm_versions_log(const struct sm_root *root, const struct sm_versions_query *query,
                          struct sm_version *ret, uint32_t capacity)
 {
-    struct page page = {
-        .query = query, .since = since_cut(root, query), .versions = ret, .capacity = capacity};
+    struct page page = {.query = query,
+                        .since = changelog_since_cut(root, query),
+                        .versions = ret,
+                        .capacity = capacity};
 
     if (capacity == 0 || !sm_versions_key_is_legal(query->scope.key)) {
         return 0;

@@ -228,6 +228,7 @@ void fixture_open(void)
         node_new(&(struct node_start_options){.options = &fixture.options, .board = fixture.board});
     fixture.node = node;
     node->context.now_ms = START_MS;
+    node->journal_feed.clock_due_ms = UINT64_MAX; /* the wall clock stands still */
     fixture_set_level(RK_FEATURE_LEVEL_MAX);
     node->context.sm->kv_index = 1; /* otherwise it would be a new cluster */
     node->context.incarnation = fixture_incarnation("n1");

@@ -25,7 +25,8 @@ static void setup(void)
     fixture_open();
     fixture_lead();
     node = fixture.node;
-    node->health.due_ms = UINT64_MAX; /* its entries would shift the indexes */
+    node->health.due_ms = UINT64_MAX;      /* its entries would shift the indexes */
+    node->journal_feed.announced_term = 1; /* and so would this one */
     requests_count = peer_requests_count = 0;
 }
 

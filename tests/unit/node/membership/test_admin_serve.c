@@ -51,7 +51,7 @@ START_TEST(change_completes_when_the_final_configuration_commits)
     }
     admin_turn();
     ck_assert_int_eq(client_refusal(0), ADMIN_ALLOWED);
-    ck_assert_uint_eq(clients[0].admin.outcome.index, before + 2);
+    ck_assert_uint_eq(clients[0].admin.outcome.index, before + 3); /* after its event */
     ck_assert(members_are_idle(members));
 }
 END_TEST
@@ -114,6 +114,7 @@ START_TEST(transfer_completes_when_the_target_leads)
     const char *target = _i == 0 ? "n2" : "n3";
 
     client_begin(0, ADMIN_TRANSFER, target);
+    peer_acknowledges(target); /* the request's event */
     ck_assert_ptr_nonnull(fixture_post_to("/raft/timeout-now", target));
     follow(_i == 0 ? "n3" : "n2", 2);
     admin_turn();

@@ -31,15 +31,15 @@ END_TEST
 START_TEST(joint_configuration_is_left_once_after_it_commits)
 {
     client_begin(0, ADMIN_REMOVE, "n3");
-    const raft_index joint = context->membership_index;
+    const raft_index event = context->membership_index + 1;
     admin_turn();
-    ck_assert_uint_eq(context->view.last.index, joint);
+    ck_assert_uint_eq(context->view.last.index, event);
     commit_log();
     admin_turn();
     ck_assert(!context->membership.is_joint);
     peer_acknowledges("n2");
     admin_turn();
-    ck_assert_uint_eq(context->view.last.index, joint + 1);
+    ck_assert_uint_eq(context->view.last.index, event + 1);
 }
 END_TEST
 

@@ -246,9 +246,9 @@ static enum sm_command_type random_type(void)
         type <= SM_COMMAND_EXPIRE_KEYS ? type : others[type - SM_COMMAND_EXPIRE_KEYS - 1]);
 }
 
-/* So that none can be left out of the image. test_apps_model.c fills the two maps of apps, test_sm_queue.c the queues, and
- * test_sm_once.c the clients of idempotency keys. */
-_Static_assert(SM_MAPS_COUNT == 23, "a new table needs a command here that fills it");
+/* So that none can be left out of the image. test_apps_model.c fills the two maps of apps, test_sm_queue.c the queues,
+ * test_sm_once.c the clients of idempotency keys, and test_api_log.c the journal. */
+_Static_assert(SM_MAPS_COUNT == 24, "a new table needs a command here that fills it");
 
 static const struct sm_command_versions_config small_history = {.fields = SM_VERSIONS_FIELDS_ALL,
                                                                 .is_enabled = true,

@@ -116,7 +116,7 @@ static raft_index random_index(void)
 
 static enum sm_reason apply(const struct sm_command *command)
 {
-    const char *message = sm_command_may_be_annotated(command->type) && below(4) > 0 ? "m" : NULL;
+    const char *message = sm_command_changes_keys(command->type) && below(4) > 0 ? "m" : NULL;
 
     (void)replica_apply(&twin, command, message);
     const enum sm_reason reason = replica_apply(&replica, command, message);
