@@ -26,96 +26,107 @@
  * synopsis, summary). */
 #define COMMANDS(X)                                                                                \
     X("acl", WORDS("auth-method", "create"), 2, 2,                                                 \
-      ARGS_LIST(ARGS_DESCRIPTION, ARGS_DISPLAY_NAME, ARGS_MAX_TOKEN_TTL),                          \
+      ARGS_LIST(ARGS_DESCRIPTION, ARGS_DISPLAY_NAME, ARGS_MAX_TOKEN_TTL, ARGS_MESSAGE),            \
       cmd_acl_auth_method_create,                                                                  \
-      "NAME {FILE | -} [--description TEXT] [--display-name TEXT] [--max-token-ttl TIME]",         \
+      "NAME {FILE | -} [--description TEXT] [--display-name TEXT] [--max-token-ttl TIME] [-m "     \
+      "TEXT]",                                                                                     \
       "Create an auth method from a JSON file. Its type is `oidc` if the file has an "             \
       "`OIDCClientID`, and otherwise `jwt`.")                                                      \
-    X("acl", WORDS("auth-method", "delete"), 1, 1, NO_FLAGS, cmd_acl_auth_method_delete, "NAME",   \
+    X("acl", WORDS("auth-method", "delete"), 1, 1, ARGS_LIST(ARGS_MESSAGE),                        \
+      cmd_acl_auth_method_delete, "NAME [-m TEXT]",                                                \
       "Delete an auth method, its binding rules and the tokens that it created.")                  \
     X("acl", WORDS("auth-method", "list"), 0, 0, NO_FLAGS, cmd_acl_auth_method_list, "",           \
       "List all auth methods.")                                                                    \
     X("acl", WORDS("auth-method", "read"), 1, 1, NO_FLAGS, cmd_acl_auth_method_read, "NAME",       \
       "Print the configuration of an auth method.")                                                \
     X("acl", WORDS("auth-method", "update"), 1, 2,                                                 \
-      ARGS_LIST(ARGS_DESCRIPTION, ARGS_DISPLAY_NAME, ARGS_MAX_TOKEN_TTL),                          \
+      ARGS_LIST(ARGS_DESCRIPTION, ARGS_DISPLAY_NAME, ARGS_MAX_TOKEN_TTL, ARGS_MESSAGE),            \
       cmd_acl_auth_method_update,                                                                  \
-      "NAME [FILE | -] [--description TEXT] [--display-name TEXT] [--max-token-ttl TIME]",         \
+      "NAME [FILE | -] [--description TEXT] [--display-name TEXT] [--max-token-ttl TIME] [-m "     \
+      "TEXT]",                                                                                     \
       "Replace the configuration, description or token lifetime of an auth method.")               \
-    X("acl", WORDS("binding-rule", "create"), 3, 3, ARGS_LIST(ARGS_DESCRIPTION, ARGS_SELECTOR),    \
-      cmd_acl_binding_rule_create,                                                                 \
-      "METHOD TYPE NAME [--selector EXPRESSION] [--description TEXT]",                             \
+    X("acl", WORDS("binding-rule", "create"), 3, 3,                                                \
+      ARGS_LIST(ARGS_DESCRIPTION, ARGS_SELECTOR, ARGS_MESSAGE), cmd_acl_binding_rule_create,       \
+      "METHOD TYPE NAME [--selector EXPRESSION] [--description TEXT] [-m TEXT]",                   \
       "Create a binding rule and print its ID. TYPE is service, node, app, role or policy.")       \
-    X("acl", WORDS("binding-rule", "delete"), 1, 1, NO_FLAGS, cmd_acl_binding_rule_delete, "ID",   \
-      "Delete a binding rule.")                                                                    \
+    X("acl", WORDS("binding-rule", "delete"), 1, 1, ARGS_LIST(ARGS_MESSAGE),                       \
+      cmd_acl_binding_rule_delete, "ID [-m TEXT]", "Delete a binding rule.")                       \
     X("acl", WORDS("binding-rule", "list"), 0, 1, NO_FLAGS, cmd_acl_binding_rule_list, "[METHOD]", \
       "List all binding rules, or those of one auth method.")                                      \
     X("acl", WORDS("binding-rule", "read"), 1, 1, NO_FLAGS, cmd_acl_binding_rule_read, "ID",       \
       "Show a binding rule.")                                                                      \
-    X("acl", WORDS("binding-rule", "update"), 1, 3, ARGS_LIST(ARGS_DESCRIPTION, ARGS_SELECTOR),    \
-      cmd_acl_binding_rule_update, "ID [TYPE NAME] [--selector EXPRESSION] [--description TEXT]",  \
+    X("acl", WORDS("binding-rule", "update"), 1, 3,                                                \
+      ARGS_LIST(ARGS_DESCRIPTION, ARGS_SELECTOR, ARGS_MESSAGE), cmd_acl_binding_rule_update,       \
+      "ID [TYPE NAME] [--selector EXPRESSION] [--description TEXT] [-m TEXT]",                     \
       "Change a binding rule. Existing tokens keep their permissions.")                            \
     X("acl", "bootstrap", 0, 0, ARGS_LIST(ARGS_NO_TOKEN, ARGS_INSECURE_PEERS), cmd_acl_bootstrap,  \
       "[--insecure-peers]",                                                                        \
       "Create the first ACL token, which has full privileges, and print its secret.")              \
-    X("acl", WORDS("policy", "create"), 2, 2, ARGS_LIST(ARGS_DESCRIPTION), cmd_acl_policy_create,  \
-      "NAME {FILE | -} [--description TEXT]",                                                      \
+    X("acl", WORDS("policy", "create"), 2, 2, ARGS_LIST(ARGS_DESCRIPTION, ARGS_MESSAGE),           \
+      cmd_acl_policy_create, "NAME {FILE | -} [--description TEXT] [-m TEXT]",                     \
       "Create an ACL policy from a file of HCL or JSON rules.")                                    \
-    X("acl", WORDS("policy", "delete"), 1, 1, NO_FLAGS, cmd_acl_policy_delete, "NAME",             \
+    X("acl", WORDS("policy", "delete"), 1, 1, ARGS_LIST(ARGS_MESSAGE), cmd_acl_policy_delete,      \
+      "NAME [-m TEXT]",                                                                            \
       "Delete an ACL policy. Tokens lose the permissions that the policy granted.")                \
     X("acl", WORDS("policy", "list"), 0, 0, NO_FLAGS, cmd_acl_policy_list, "",                     \
       "List all ACL policies.")                                                                    \
     X("acl", WORDS("policy", "read"), 1, 1, NO_FLAGS, cmd_acl_policy_read, "NAME",                 \
       "Print the rules of an ACL policy.")                                                         \
-    X("acl", WORDS("policy", "update"), 1, 2, ARGS_LIST(ARGS_DESCRIPTION), cmd_acl_policy_update,  \
-      "NAME [FILE | -] [--description TEXT]",                                                      \
+    X("acl", WORDS("policy", "update"), 1, 2, ARGS_LIST(ARGS_DESCRIPTION, ARGS_MESSAGE),           \
+      cmd_acl_policy_update, "NAME [FILE | -] [--description TEXT] [-m TEXT]",                     \
       "Replace the rules or the description of an ACL policy.")                                    \
-    X("acl", "readable-secrets", 0, 1, NO_FLAGS, cmd_acl_readable_secrets, "[on | off]",           \
+    X("acl", "readable-secrets", 0, 1, ARGS_LIST(ARGS_MESSAGE), cmd_acl_readable_secrets,          \
+      "[on | off] [-m TEXT]",                                                                      \
       "Show or set whether the secrets of new tokens can be read back with `acl:write`.")          \
-    X("acl", WORDS("role", "create"), 1, 1, ARGS_LIST(ARGS_OF_GRANTS), cmd_acl_role_create,        \
+    X("acl", WORDS("role", "create"), 1, 1, ARGS_LIST(ARGS_OF_GRANTS, ARGS_MESSAGE),               \
+      cmd_acl_role_create,                                                                         \
       "NAME [--policy NAME]... [--service-identity NAME]... [--node-identity NAME:DC]... "         \
-      "[--app NAME]... [--description TEXT]",                                                      \
+      "[--app NAME]... [--description TEXT] [-m TEXT]",                                            \
       "Create an ACL role, which is a named set of policies and identities.")                      \
-    X("acl", WORDS("role", "delete"), 1, 1, NO_FLAGS, cmd_acl_role_delete, "NAME",                 \
-      "Delete an ACL role. Tokens lose the permissions that the role granted.")                    \
+    X("acl", WORDS("role", "delete"), 1, 1, ARGS_LIST(ARGS_MESSAGE), cmd_acl_role_delete,          \
+      "NAME [-m TEXT]", "Delete an ACL role. Tokens lose the permissions that the role granted.")  \
     X("acl", WORDS("role", "list"), 0, 0, NO_FLAGS, cmd_acl_role_list, "", "List all ACL roles.")  \
     X("acl", WORDS("role", "read"), 1, 1, NO_FLAGS, cmd_acl_role_read, "NAME",                     \
       "Show an ACL role.")                                                                         \
-    X("acl", WORDS("role", "update"), 1, 1, ARGS_LIST(ARGS_OF_NEW_GRANTS), cmd_acl_role_update,    \
+    X("acl", WORDS("role", "update"), 1, 1, ARGS_LIST(ARGS_OF_NEW_GRANTS, ARGS_MESSAGE),           \
+      cmd_acl_role_update,                                                                         \
       "NAME [--policy NAME]... [--no-policies] [--service-identity NAME]... [--node-identity "     \
-      "NAME:DC]... [--app NAME]... [--no-identities] [--description TEXT]",                        \
+      "NAME:DC]... [--app NAME]... [--no-identities] [--description TEXT] [-m TEXT]",              \
       "Replace the policies, identities or description of an ACL role.")                           \
-    X("acl", WORDS("token", "clone"), 1, 1, ARGS_LIST(ARGS_DESCRIPTION), cmd_acl_token_clone,      \
-      "ACCESSOR [--description TEXT]", "Create a copy of an ACL token and print its new secret.")  \
+    X("acl", WORDS("token", "clone"), 1, 1, ARGS_LIST(ARGS_DESCRIPTION, ARGS_MESSAGE),             \
+      cmd_acl_token_clone, "ACCESSOR [--description TEXT] [-m TEXT]",                              \
+      "Create a copy of an ACL token and print its new secret.")                                   \
     X("acl", WORDS("token", "create"), 0, 0,                                                       \
-      ARGS_LIST(ARGS_READ, ARGS_WRITE, ARGS_OF_GRANTS, ARGS_ROLE, ARGS_EXPIRES_IN),                \
+      ARGS_LIST(ARGS_READ, ARGS_WRITE, ARGS_OF_GRANTS, ARGS_ROLE, ARGS_EXPIRES_IN, ARGS_MESSAGE),  \
       cmd_acl_token_create,                                                                        \
       "[--read FOLDER]... [--write FOLDER]... "                                                    \
       "[--policy NAME]... [--role NAME]... [--service-identity NAME]... [--node-identity "         \
-      "NAME:DC]... [--app NAME]... [--description TEXT] [--expires-in TIME]",                      \
+      "NAME:DC]... [--app NAME]... [--description TEXT] [--expires-in TIME] [-m TEXT]",            \
       "Create an ACL token and print its secret, which cannot be retrieved later.")                \
-    X("acl", WORDS("token", "delete"), 1, 1, NO_FLAGS, cmd_acl_token_delete, "ACCESSOR",           \
-      "Delete an ACL token.")                                                                      \
+    X("acl", WORDS("token", "delete"), 1, 1, ARGS_LIST(ARGS_MESSAGE), cmd_acl_token_delete,        \
+      "ACCESSOR [-m TEXT]", "Delete an ACL token.")                                                \
     X("acl", WORDS("token", "list"), 0, 0, NO_FLAGS, cmd_acl_token_list, "",                       \
       "List all ACL tokens, without their secrets.")                                               \
     X("acl", WORDS("token", "read"), 0, 1, NO_FLAGS, cmd_acl_token_read, "[ACCESSOR | anonymous]", \
       "Show an ACL token. Without an argument, show your own token.")                              \
     X("acl", WORDS("token", "update"), 1, 1,                                                       \
-      ARGS_LIST(ARGS_READ, ARGS_WRITE, ARGS_OF_NEW_GRANTS, ARGS_ROLE, ARGS_NO_ROLES),              \
+      ARGS_LIST(ARGS_READ, ARGS_WRITE, ARGS_OF_NEW_GRANTS, ARGS_ROLE, ARGS_NO_ROLES,               \
+                ARGS_MESSAGE),                                                                     \
       cmd_acl_token_update,                                                                        \
       "{ACCESSOR | anonymous} [--read FOLDER]... [--write FOLDER]... "                             \
       "[--policy NAME]... [--no-policies] [--role NAME]... [--no-roles] "                          \
       "[--service-identity NAME]... [--node-identity NAME:DC]... [--app NAME]... "                 \
       "[--no-identities] "                                                                         \
-      "[--description TEXT]",                                                                      \
+      "[--description TEXT] [-m TEXT]",                                                            \
       "Replace the folders, policies, roles, identities or description of an ACL token.")          \
-    X("app", "abort", 1, 1, NO_FLAGS, cmd_app_abort, "NAME",                                       \
+    X("app", "abort", 1, 1, ARGS_LIST(ARGS_MESSAGE), cmd_app_abort, "NAME [-m TEXT]",              \
       "Stop a rollout, and return its instances to the stable version.")                           \
     X("app", "apply", 1, 1,                                                                        \
       ARGS_LIST(ARGS_DRY_RUN, ARGS_CHECK, ARGS_YES, ARGS_MESSAGE, ARGS_SHOW_SECRETS),              \
       cmd_app_apply, "{FILE | -} [--dry-run | --check | --yes] [-m TEXT]",                         \
       "Define many apps from one YAML file. Show a diff, and write the differences.")              \
-    X("app", "delete", 1, 1, ARGS_LIST(ARGS_YES), cmd_app_delete, "NAME [--yes]",                  \
+    X("app", "delete", 1, 1, ARGS_LIST(ARGS_YES, ARGS_MESSAGE), cmd_app_delete,                    \
+      "NAME [--yes] [-m TEXT]",                                                                    \
       "Delete an app and its versions. Its keys and running programs are not affected.")           \
     X("app", "diff", 1, 2, ARGS_LIST(ARGS_SHOW_SECRETS), cmd_app_diff,                             \
       "NAME[@VERSION] [NAME[@VERSION]] [--show-secrets]",                                          \
@@ -138,15 +149,18 @@
       "List the apps with their versions and health.")                                             \
     X("app", "log", 1, 1, NO_FLAGS, cmd_app_log, "NAME",                                           \
       "List the versions of an app, newest first.")                                                \
-    X("app", "promote", 1, 1, ARGS_LIST(ARGS_ALL, ARGS_NOW, ARGS_YES, ARGS_SHOW_SECRETS),          \
-      cmd_app_promote, "NAME [--all [--now] [--yes] [--show-secrets]]",                            \
+    X("app", "promote", 1, 1,                                                                      \
+      ARGS_LIST(ARGS_ALL, ARGS_NOW, ARGS_YES, ARGS_SHOW_SECRETS, ARGS_MESSAGE), cmd_app_promote,   \
+      "NAME [--all [--now] [--yes] [--show-secrets]] [-m TEXT]",                                   \
       "Continue a rollout that is inconclusive, frozen or at a `pause` step, or write off the "    \
       "instances that stall it.")                                                                  \
-    X("app", "retry", 1, 1, NO_FLAGS, cmd_app_retry, "NAME",                                       \
+    X("app", "retry", 1, 1, ARGS_LIST(ARGS_MESSAGE), cmd_app_retry, "NAME [-m TEXT]",              \
       "Roll out the settings that are held back again.")                                           \
     X("app", "rollback", 1, 1,                                                                     \
-      ARGS_LIST(ARGS_TO_VERSION, ARGS_SECRETS, ARGS_NOW, ARGS_YES, ARGS_SHOW_SECRETS),             \
-      cmd_app_rollback, "NAME [--to VERSION] [--secrets CHOICE] [--now] [--yes] [--show-secrets]", \
+      ARGS_LIST(ARGS_TO_VERSION, ARGS_SECRETS, ARGS_NOW, ARGS_YES, ARGS_SHOW_SECRETS,              \
+                ARGS_MESSAGE),                                                                     \
+      cmd_app_rollback,                                                                            \
+      "NAME [--to VERSION] [--secrets CHOICE] [--now] [--yes] [--show-secrets] [-m TEXT]",         \
       "Make an earlier version stable again, without changing any key.")                           \
     X("app", "run", 2, ARGS_WORDS_MAX,                                                             \
       ARGS_LIST(ARGS_OF_INSTANCE, ARGS_TTL, ARGS_KILL_TIMEOUT, ARGS_DEBOUNCE, ARGS_SPLAY,          \
@@ -177,7 +191,7 @@
       ARGS_LIST(ARGS_WAIT_ROLLOUT, ARGS_TIMEOUT, ARGS_STALE, ARGS_SHOW_SECRETS), cmd_app_status,   \
       "NAME [--wait [--timeout TIME] | --stale] [--show-secrets]",                                 \
       "Show the rollout of an app, and the version and health of each instance.")                  \
-    X("app", "unfreeze", 0, 1, NO_FLAGS, cmd_app_unfreeze, "[PREFIX]",                             \
+    X("app", "unfreeze", 0, 1, ARGS_LIST(ARGS_MESSAGE), cmd_app_unfreeze, "[PREFIX] [-m TEXT]",    \
       "Lift the freeze that has exactly this prefix.")                                             \
     X("app", "watch", 0, ARGS_WORDS_MAX,                                                           \
       ARGS_LIST(ARGS_COMMAND_TIMEOUT, ARGS_KILL_TIMEOUT, ARGS_TIMEOUT), cmd_app_watch,             \
@@ -193,11 +207,11 @@
     X("cluster", "invite", 0, 1,                                                                   \
       ARGS_LIST(ARGS_OFFLINE, ARGS_DIR, ARGS_PRIVATE, ARGS_APP, ARGS_SERVICE, ARGS_POLICY,         \
                 ARGS_MACHINE, ARGS_HOST_PREFIX, ARGS_LOCAL_CHECKS, ARGS_RENEW, ARGS_DAYS,          \
-                ARGS_TIMEOUT),                                                                     \
+                ARGS_TIMEOUT, ARGS_MESSAGE),                                                       \
       cmd_cluster_invite,                                                                          \
       "{NAME=HOST[,HOST]... [--renew] | --app NAME | --service NAME... [--host-prefix PREFIX] "    \
       "[--local-checks]} "                                                                         \
-      "[--policy NAME]... [--machine NAME] [--private DIR] [--dir DIR]",                           \
+      "[--policy NAME]... [--machine NAME] [--private DIR] [--dir DIR] [-m TEXT]",                 \
       "Write an invitation that adds a member, replaces a dead one, renews a certificate, or "     \
       "lets a machine run an app or services.")                                                    \
     X("cluster", "join", 0, 0,                                                                     \
@@ -231,13 +245,14 @@
       "Show the usage and flags of a command.")                                                    \
     X("history", "configure", 0, 0,                                                                \
       ARGS_LIST(ARGS_MAX_SIZE, ARGS_MAX_VERSIONS, ARGS_MAX_AGE, ARGS_EXCLUDE, ARGS_NO_EXCLUDE,     \
-                ARGS_INCLUDE_LOCKS, ARGS_INCLUDE_TTL, ARGS_YES),                                   \
+                ARGS_INCLUDE_LOCKS, ARGS_INCLUDE_TTL, ARGS_YES, ARGS_MESSAGE),                     \
       cmd_history_configure,                                                                       \
-      "[--max-size SIZE] [--max-versions N] [--max-age TIME] [--exclude PREFIX]... [--yes]",       \
+      "[--max-size SIZE] [--max-versions N] [--max-age TIME] [--exclude PREFIX]... [--yes] [-m "   \
+      "TEXT]",                                                                                     \
       "Change how much key history the cluster retains, and of which keys.")                       \
-    X("history", "disable", 0, 0, ARGS_LIST(ARGS_YES), cmd_history_disable, "[--yes]",             \
-      "Stop recording the history of keys, and erase all of it.")                                  \
-    X("history", "enable", 0, 0, NO_FLAGS, cmd_history_enable, "",                                 \
+    X("history", "disable", 0, 0, ARGS_LIST(ARGS_YES, ARGS_MESSAGE), cmd_history_disable,          \
+      "[--yes] [-m TEXT]", "Stop recording the history of keys, and erase all of it.")             \
+    X("history", "enable", 0, 0, ARGS_LIST(ARGS_MESSAGE), cmd_history_enable, "[-m TEXT]",         \
       "Start recording the history of keys.")                                                      \
     X("history", "status", 0, 0, NO_FLAGS, cmd_history_status, "",                                 \
       "Show the settings and the size of the key history.")                                        \
@@ -299,8 +314,8 @@
       cmd_kv_revert,                                                                               \
       "KEY [--recurse] [--to POINT] [--yes | --dry-run] [--no-strict] [--batches] [-m TEXT]",      \
       "Undo the last change of a key or folder, or roll it back to an earlier state.")             \
-    X("kv", "forget", 1, 1, ARGS_LIST(ARGS_RECURSE, ARGS_ALL, ARGS_YES), cmd_kv_forget,            \
-      "KEY [--recurse] [--yes]",                                                                   \
+    X("kv", "forget", 1, 1, ARGS_LIST(ARGS_RECURSE, ARGS_ALL, ARGS_YES, ARGS_MESSAGE),             \
+      cmd_kv_forget, "KEY [--recurse] [--yes] [-m TEXT]",                                          \
       "Permanently erase the history of a key or folder. Current values are kept.")                \
     X("kv", "grep", 1, 2,                                                                          \
       ARGS_LIST(ARGS_ENCRYPTION_KEY_FILE, ARGS_IGNORE_CASE, ARGS_KEYS_ONLY, ARGS_FROM_SNAPSHOT,    \
@@ -341,7 +356,8 @@
     X("inspect", NULL, 0, 0, ARGS_LIST(ARGS_ENCRYPTION_KEY_FILE, ARGS_DATA_DIR, ARGS_OFFLINE),     \
       cmd_inspect, "--data-dir DIR",                                                               \
       "Print the Raft log, term, vote and snapshots of a stopped node as JSON.")                   \
-    X("leader", "transfer", 0, 1, NO_FLAGS, cmd_leader_transfer, "[NODE_ID]",                      \
+    X("leader", "transfer", 0, 1, ARGS_LIST(ARGS_MESSAGE), cmd_leader_transfer,                    \
+      "[NODE_ID] [-m TEXT]",                                                                       \
       "Transfer leadership to the given voter (default: the most up-to-date voter).")              \
     X("lock", NULL, 1, ARGS_WORDS_MAX,                                                             \
       ARGS_LIST(ARGS_TTL, ARGS_FENCE_ENV, ARGS_TRY, ARGS_WAIT, ARGS_LIMIT, ARGS_AT_LEAST,          \
@@ -353,27 +369,34 @@
       "lost.")                                                                                     \
     X("locks", NULL, 0, 1, NO_FLAGS, cmd_locks, "[PREFIX]",                                        \
       "List the holder, the waiters and the lock delay of each lock.")                             \
+    X("log", NULL, 0, 0,                                                                           \
+      ARGS_LIST(ARGS_SINCE, ARGS_UNTIL, ARGS_KIND, ARGS_AUTHOR, ARGS_NAME, ARGS_LIMIT,             \
+                ARGS_FOLLOW, ARGS_STALE),                                                          \
+      cmd_log,                                                                                     \
+      "[--since POINT] [--until POINT | --follow] [--kind LIST] [--author TEXT] [--name PREFIX] "  \
+      "[--limit N] [--stale]",                                                                     \
+      "List what people, pipelines and the cluster have done, newest first.")                      \
     X("login", NULL, 1, 2, ARGS_LIST(ARGS_NO_TOKEN, ARGS_META, ARGS_PORT, ARGS_TIMEOUT),           \
       cmd_login, "METHOD [FILE | - | [--port N] [--timeout TIME]] [--meta KEY=VALUE]...",          \
       "Log in through a browser, or with the JWT in a file, and print the new token's secret.")    \
     X("logout", NULL, 0, 0, NO_FLAGS, cmd_logout, "",                                              \
       "Delete your own ACL token, which a login must have created.")                               \
-    X("member", "add", 2, 2, ARGS_LIST(ARGS_LEARNER, ARGS_TIMEOUT), cmd_member_add,                \
-      "NODE_ID PEER_ADDR [--learner] [--timeout TIME]",                                            \
+    X("member", "add", 2, 2, ARGS_LIST(ARGS_LEARNER, ARGS_TIMEOUT, ARGS_MESSAGE), cmd_member_add,  \
+      "NODE_ID PEER_ADDR [--learner] [--timeout TIME] [-m TEXT]",                                  \
       "Add a node to the cluster and wait until it has caught up and become a voter.")             \
     X("member", "list", 0, 0, ARGS_LIST(ARGS_STALE), cmd_member_list, "[--stale]",                 \
       "List the cluster members and their replication progress.")                                  \
-    X("member", "promote", 1, 1, NO_FLAGS, cmd_member_promote, "NODE_ID",                          \
+    X("member", "promote", 1, 1, ARGS_LIST(ARGS_MESSAGE), cmd_member_promote, "NODE_ID [-m TEXT]", \
       "Promote a learner (a non-voting member) to a voter.")                                       \
-    X("member", "repair", 1, 1, NO_FLAGS, cmd_member_repair, "NODE_ID",                            \
+    X("member", "repair", 1, 1, ARGS_LIST(ARGS_MESSAGE), cmd_member_repair, "NODE_ID [-m TEXT]",   \
       "Rebuild a diverged member's state from the leader's data.")                                 \
-    X("member", "remove", 1, 1, NO_FLAGS, cmd_member_remove, "NODE_ID",                            \
+    X("member", "remove", 1, 1, ARGS_LIST(ARGS_MESSAGE), cmd_member_remove, "NODE_ID [-m TEXT]",   \
       "Remove a member from the cluster. You can also remove the leader.")                         \
-    X("member", "replace", 3, 3, ARGS_LIST(ARGS_TIMEOUT), cmd_member_replace,                      \
-      "OLD NEW PEER_ADDR [--timeout TIME]",                                                        \
+    X("member", "replace", 3, 3, ARGS_LIST(ARGS_TIMEOUT, ARGS_MESSAGE), cmd_member_replace,        \
+      "OLD NEW PEER_ADDR [--timeout TIME] [-m TEXT]",                                              \
       "Replace member OLD with node NEW, and wait until NEW is a voter and OLD is removed.")       \
-    X("member", "update", 2, 2, NO_FLAGS, cmd_member_update, "NODE_ID PEER_ADDR",                  \
-      "Change the peer address of a member.")                                                      \
+    X("member", "update", 2, 2, ARGS_LIST(ARGS_MESSAGE), cmd_member_update,                        \
+      "NODE_ID PEER_ADDR [-m TEXT]", "Change the peer address of a member.")                       \
     X("migrate", "consul", 0, 0,                                                                   \
       ARGS_LIST(ARGS_FROM, ARGS_OF_SOURCE, ARGS_DRY_RUN, ARGS_OVERWRITE, ARGS_FOLLOW,              \
                 ARGS_ALLOW_WEAKER_ACLS),                                                           \
@@ -399,21 +422,22 @@
       "Make every member reload its TLS configuration, DNS token and encryption keys.")            \
     X("schema", "check", 0, 2, NO_FLAGS, cmd_schema_check, "[PREFIX] | KEY {FILE | -}",            \
       "List the stored keys that violate a schema, or validate a file as the value of KEY.")       \
-    X("schema", "delete", 1, 1, NO_FLAGS, cmd_schema_delete, "PREFIX",                             \
+    X("schema", "delete", 1, 1, ARGS_LIST(ARGS_MESSAGE), cmd_schema_delete, "PREFIX [-m TEXT]",    \
       "Stop validating the values under PREFIX.")                                                  \
     X("schema", "get", 1, 1, NO_FLAGS, cmd_schema_get, "PREFIX", "Print the schema of PREFIX.")    \
     X("schema", "list", 0, 0, NO_FLAGS, cmd_schema_list, "",                                       \
       "List the prefixes that have a schema.")                                                     \
-    X("schema", "set", 2, 2, ARGS_LIST(ARGS_FORMAT, ARGS_STRICT, ARGS_DRY_RUN), cmd_schema_set,    \
-      "PREFIX {FILE | -} [--format FORMAT] [--strict] [--dry-run]",                                \
+    X("schema", "set", 2, 2, ARGS_LIST(ARGS_FORMAT, ARGS_STRICT, ARGS_DRY_RUN, ARGS_MESSAGE),      \
+      cmd_schema_set, "PREFIX {FILE | -} [--format FORMAT] [--strict] [--dry-run] [-m TEXT]",      \
       "Require the values under PREFIX to satisfy a JSON Schema, and list the stored keys that "   \
       "do not.")                                                                                   \
-    X("secret", "add", 1, 1, ARGS_LIST(ARGS_DRY_RUN, ARGS_YES), cmd_secret_add,                    \
-      "PREFIX [--dry-run | --yes]",                                                                \
+    X("secret", "add", 1, 1, ARGS_LIST(ARGS_DRY_RUN, ARGS_YES, ARGS_MESSAGE), cmd_secret_add,      \
+      "PREFIX [--dry-run | --yes] [-m TEXT]",                                                      \
       "Make the keys under PREFIX secret, after listing the policies that lose access.")           \
     X("secret", "list", 0, 0, ARGS_LIST(ARGS_STALE), cmd_secret_list, "[--stale]",                 \
       "List the secret prefixes.")                                                                 \
-    X("secret", "remove", 1, 1, ARGS_LIST(ARGS_YES), cmd_secret_remove, "PREFIX [--yes]",          \
+    X("secret", "remove", 1, 1, ARGS_LIST(ARGS_YES, ARGS_MESSAGE), cmd_secret_remove,              \
+      "PREFIX [--yes] [-m TEXT]",                                                                  \
       "Stop treating the keys under PREFIX as secret. No key is deleted.")                         \
     X("service", "deregister", 0, 1, ARGS_LIST(ARGS_NODE, ARGS_FILE, ARGS_DRY_RUN),                \
       cmd_service_deregister, "ID [--node NODE] | --file PATH [--dry-run]",                        \
@@ -425,9 +449,9 @@
     X("service", "list", 0, 0, ARGS_LIST(ARGS_STALE, ARGS_CONSISTENT), cmd_service_list,           \
       "[--stale | --consistent]", "List all services and their tags.")                             \
     X("service", "maintenance", 1, 3,                                                              \
-      ARGS_LIST(ARGS_NODE, ARGS_HOST, ARGS_ALL, ARGS_FOR, ARGS_UNTIL_RESTART),                     \
+      ARGS_LIST(ARGS_NODE, ARGS_HOST, ARGS_ALL, ARGS_FOR, ARGS_UNTIL_RESTART, ARGS_MESSAGE),       \
       cmd_service_maintenance,                                                                     \
-      "{ID | --host | --all NAME} {on [REASON] [--for TIME] | off} [--node NODE]",                 \
+      "{ID | --host | --all NAME} {on [REASON] [--for TIME] | off} [--node NODE] [-m TEXT]",       \
       "Turn maintenance mode on or off for an instance, a host or a whole service.")               \
     X("service", "register", 0, 1, ARGS_LIST(ARGS_OF_INSTANCE, ARGS_FILE, ARGS_DRY_RUN),           \
       cmd_service_register,                                                                        \
@@ -443,7 +467,7 @@
       "NAME [--passing] [--tag TAG]... [[--debounce TIME] -- COMMAND [ARGUMENT]...]",              \
       "Print the instances of a service and each change to them, or run a command when they "      \
       "change.")                                                                                   \
-    X("session", "destroy", 1, 1, NO_FLAGS, cmd_session_destroy, "ID",                             \
+    X("session", "destroy", 1, 1, ARGS_LIST(ARGS_MESSAGE), cmd_session_destroy, "ID [-m TEXT]",    \
       "Destroy a session and release its locks. ID can be its first eight characters.")            \
     X("session", "info", 1, 1, NO_FLAGS, cmd_session_info, "ID", "Show one session.")              \
     X("session", "list", 0, 0, NO_FLAGS, cmd_session_list, "", "List all sessions.")               \
@@ -452,10 +476,11 @@
       "Verify a backup file and summarize its contents, without contacting a node.")               \
     X("snapshot", "restore", 1, 1,                                                                 \
       ARGS_LIST(ARGS_ENCRYPTION_KEY_FILE, ARGS_TIMEOUT, ARGS_KEEP_TOKENS, ARGS_NO_KEEP_TOKENS,     \
-                ARGS_KEEP_SERVICES, ARGS_NO_KEEP_SERVICES, ARGS_NO_UNDO, ARGS_DRY_RUN, ARGS_YES),  \
+                ARGS_KEEP_SERVICES, ARGS_NO_KEEP_SERVICES, ARGS_NO_UNDO, ARGS_DRY_RUN, ARGS_YES,   \
+                ARGS_MESSAGE),                                                                     \
       cmd_snapshot_restore,                                                                        \
       "FILE | - [--keep-tokens | --no-keep-tokens] [--keep-services | --no-keep-services] "        \
-      "[--no-undo] [--dry-run | --yes] [--timeout TIME]",                                          \
+      "[--no-undo] [--dry-run | --yes] [--timeout TIME] [-m TEXT]",                                \
       "Replace the cluster's data with a backup.")                                                 \
     X("snapshot", "save", 1, 1, ARGS_LIST(ARGS_ENCRYPTION_KEY_FILE, ARGS_STALE, ARGS_CONSISTENT),  \
       cmd_snapshot_save, "FILE | - [--stale | --consistent]",                                      \

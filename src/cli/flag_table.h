@@ -90,6 +90,9 @@
         AT_LEAST, "at-least", "TIME", TIME, at_least_ms,                                           \
         "Keep the lock until TIME after the command's start, even if the command exits earlier.",  \
         .minimum = "0s")                                                                           \
+    VALUE(AUTHOR, "author", "TEXT", NAME, author,                                                  \
+          "Show only the events of one author: a part of the token's description, the first "      \
+          "eight or more characters of its accessor ID, or the client's address.")                 \
     VALUE(BAKE, "bake", "TIME", NAME, bake,                                                        \
           "How long the instances of a step must stay healthy (default: 30s).")                    \
     SWITCH(BATCHES, "batches",                                                                     \
@@ -212,7 +215,9 @@
           "Store the unsigned 64-bit integer N with the value, for use by applications.")          \
     SWITCH(FOLLOW, "follow",                                                                       \
            "After the copy, keep applying changes and deletions of keys. On SIGINT or SIGTERM, "   \
-           "make a final pass and exit.")                                                          \
+           "make a final pass and exit.",                                                          \
+           USES(IN("log", "List the events oldest first, and keep printing new ones. With "        \
+                          "`--json`, print one object per line.")))                                \
     VALUE(FOR, "for", "TIME", TIME, for_ms, "End maintenance mode automatically after TIME.",      \
           USES(IN("app freeze", "Lift the freeze automatically after TIME.")))                     \
     VALUE(FORMAT, "format", "FORMAT", FORMAT, format,                                              \
@@ -288,6 +293,10 @@
           .default_value = "30s", .minimum = "0s")                                                 \
     VALUE(LATENCY_MARGIN, "latency-margin", "PERCENT", NAME, latency_margin,                       \
           "How much higher a candidate's mean latency may be (default: 50%).")                     \
+    VALUE(                                                                                         \
+        KIND, "kind", "LIST", NAME, kind,                                                          \
+        "Show only these kinds of events, separated by commas: key, app, rollout, service, "       \
+        "machine, drain, lock, acl, schema, secret, quota, history, restore, member and leader.")  \
     VALUE(LAYER, "layer", "KEY", LAYERS, layers,                                                   \
           "Key that holds a settings file, or a folder that ends with a slash. May be repeated; "  \
           "later layers override earlier ones, and the list replaces the previous one. Give a "    \
@@ -302,6 +311,7 @@
     VALUE(LIMIT, "limit", "N", NUMBER, limit, NULL,                                                \
           USES(IN("kv list", "List at most N keys."),                                              \
                IN("kv log", "List at most N versions, or all if N is 0.", .default_value = "100"), \
+               IN("log", "List at most N events, or all if N is 0.", .default_value = "100"),      \
                IN("lock", "Let up to N commands hold NAME at once. N is at most 1000.",            \
                   .default_value = "1", .minimum = "1")))                                          \
     VALUE(MACHINE, "machine", "NAME", NAME, machine,                                               \
@@ -326,7 +336,7 @@
     VALUE(MERGE, "merge", "RULES", NAME, merge,                                                    \
           "Merge the layers by these rules: `patch` (the default) or `spring`.")                   \
     VALUE(MESSAGE, "message", "TEXT", MESSAGE, message,                                            \
-          "Record TEXT in the history as the reason for the change.", .letter = 'm',               \
+          "Record TEXT as the reason for the change, which `raftkv log` shows.", .letter = 'm',    \
           USES(IN("app freeze", "The reason for the freeze. Required.")))                          \
     VALUE(META, "meta", "KEY=VALUE", LIST, meta,                                                   \
           "Metadata to include in the token's description. May be repeated.")                      \
@@ -343,6 +353,8 @@
           "Time for which the command must run with a version before that version counts as "      \
           "working.",                                                                              \
           .default_value = "10s")                                                                  \
+    VALUE(NAME, "name", "PREFIX", NAME, name,                                                      \
+          "Show only the events of objects whose names begin with PREFIX.")                        \
     SWITCH(NO_EXCLUDE, "no-exclude", "Clear the list of excluded prefixes.")                       \
     SWITCH(NO_IDENTITIES, "no-identities",                                                         \
            "Remove all existing service, node and app identities.")                                \
@@ -545,6 +557,9 @@
                   .default_value = "15s"),                                                         \
                IN("app run, service run", "TTL of the instance's TTL check.",                      \
                   .default_value = "15s", .minimum = "1s")))                                       \
+    VALUE(UNTIL, "until", "POINT", POINT, until,                                                   \
+          "Show the events up to POINT, which has the same forms as with `--since`.",              \
+          .conflicts = ARGS_LIST(ARGS_FOLLOW))                                                     \
     SWITCH(UNTIL_RESTART, "until-restart",                                                         \
            "End the maintenance when the instance deregisters, as it does for a restart.",         \
            .conflicts = ARGS_LIST(ARGS_HOST, ARGS_ALL))                                            \

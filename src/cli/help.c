@@ -11,7 +11,7 @@ static const char overview[] =
           "  kv, txn                     Read, write, watch, sync and roll back keys\n"
           "  app                         Merge, roll out and run a service's settings\n"
           "  env                         Run a program with keys as its environment\n"
-          "  history                     Configure the history of keys\n"
+          "  log, history                See who changed what, and configure the history\n"
           "  schema                      Validate values against JSON Schemas\n"
           "  lock, locks, session        Run a program under a lock, and see who holds it\n"
           "  service, proxy              Register, find and watch services\n"

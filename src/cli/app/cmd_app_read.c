@@ -195,6 +195,26 @@ enum cli_exit cmd_app_diff(struct cli *cli, const struct args *args)
 
 /* -- app log -- */
 
+/* The author in the table made the version. These lines go to standard error, because scripts read the table's columns. */
+static void withdrawals_note(const struct cli *cli, const json_t *versions)
+{
+    struct rk_buf line;
+
+    (void)fflush(cli->out);
+    rk_buf_init(&line, CLIENT_BODY_SIZE_MAX);
+    for (size_t i = 0; i < json_array_size(versions); i++) {
+        const json_t *version = json_array_get(versions, i);
+        if (json_is_object(json_object_get(version, "Withdrawal"))) {
+            rk_buf_reset(&line);
+            reply_append_field(&line, "version ", version, "Number");
+            rk_buf_append_text(&line, " was withdrawn: ");
+            log_cells_event(&line, json_object_get(version, "Withdrawal"));
+            cli_note(cli, "%.*s", (int)line.size, (const char *)line.data);
+        }
+    }
+    rk_buf_done(&line);
+}
+
 static enum cli_exit versions_print(const struct cli *cli, const json_t *versions)
 {
     char *text = NULL;
@@ -215,6 +235,7 @@ static enum cli_exit versions_print(const struct cli *cli, const json_t *version
     (void)fclose(table);
     output_tabbed(cli->out, rk_bytes_of(text));
     free(text);
+    withdrawals_note(cli, versions);
     return CLI_DONE;
 }
 

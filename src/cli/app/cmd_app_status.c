@@ -7,6 +7,7 @@
 #include "cli/app/freeze_text.h"
 #include "cli/app/metrics_source.h"
 #include "cli/app/rollout_wait.h"
+#include "cli/history/log_cells.h"
 #include "cli/output.h"
 #include "cli/secrets.h"
 
@@ -299,6 +300,10 @@ static enum cli_exit status_print(const struct cli *cli, const json_t *app)
     }
     gate_append(&text, app);
     rollout_append(cli, &text, app);
+    if (json_is_object(json_object_get(app, "LastAction"))) {
+        rk_buf_append_text(&text, "\nAction:     ");
+        log_cells_event(&text, json_object_get(app, "LastAction"));
+    }
     app_metrics_describe(cli, app, "\nMetrics:    ", &text);
     runs_append(&text, app);
     if (reply_is_true(app, "Partial")) {

@@ -1,5 +1,8 @@
 #include "cli/history/log_cells.h"
 
+#include <stdlib.h>
+
+#include "base/assert.h"
 #include "base/min.h"
 #include "cli/output.h"
 
@@ -43,6 +46,30 @@ void log_cells_author(FILE *file, const json_t *version)
         fputs(") ", file);
     }
     log_cells_field(file, author, "Address");
+}
+
+void log_cells_event(struct rk_buf *out, const json_t *event)
+{
+    char *text = NULL;
+    size_t size = 0;
+    FILE *file = open_memstream(&text, &size);
+
+    RK_ASSERT(file != NULL);
+    log_cells_field(file, event, "Action");
+    if (reply_bytes(event, "Detail").size > 0) {
+        fputs(" (", file);
+        log_cells_field(file, event, "Detail");
+        fputc(')', file);
+    }
+    fputs(" by ", file);
+    log_cells_author(file, event);
+    fputs(" at ", file);
+    log_cells_field(file, event, "Time");
+    fputs(reply_bytes(event, "Message").size > 0 ? ": " : "", file);
+    log_cells_text(file, reply_bytes(event, "Message"));
+    (void)fclose(file);
+    rk_buf_append(out, text, size);
+    free(text);
 }
 
 void log_cells_attribution(FILE *file, const json_t *version)

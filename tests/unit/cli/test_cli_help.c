@@ -210,7 +210,7 @@ static const struct {
     {{"kv", "put", "a", "--ttl=x"}, "; see `raftkv help kv put`\n"},
     {{"status", "--check", "--watch"}, "; see `raftkv help status`\n"},
     {{"top", "--yes"}, "; see `raftkv help top`\n"},
-    {{"acl", "token", "update"}, "[--description TEXT]; see `raftkv help acl token update`\n"},
+    {{"acl", "token", "update"}, "[-m TEXT]; see `raftkv help acl token update`\n"},
     {{"acl", "role"}, "; see `raftkv help acl role`\n"},
     {{"--x"}, "; see `raftkv help`\n"},
 };

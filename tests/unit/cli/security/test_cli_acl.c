@@ -194,7 +194,7 @@ START_TEST(third_word_is_asked_for_explained_and_completed)
     ck_assert_int_eq(RUN("acl", "token", "make"), CLI_USAGE);
     ck_assert_contains(err_text, "unknown command: make;");
     ck_assert_int_eq(RUN("help", "acl", "token", "delete"), CLI_DONE);
-    ck_assert_begins(out_text, "usage: raftkv acl token delete ACCESSOR\n");
+    ck_assert_begins(out_text, "usage: raftkv acl token delete ACCESSOR [-m TEXT]\n");
     ck_assert_int_eq(RUN("completion", "bash"), CLI_DONE);
     ck_assert_contains(out_text, "' acl token ') found=' clone create delete list read update'");
 }
