@@ -1,5 +1,6 @@
-// The Changes section: the recorded history of all keys under a prefix, one row per write.
+// The Changes section. Its first tab has the recorded history of all keys under a prefix, one row per write.
 import { noneText } from './api.js';
+import { ClusterLog } from './cluster_log.js';
 import { explain, toast } from './dialog.js';
 import { diffRows } from './diff.js';
 import { button, div, fill, h, heading, span } from './dom.js';
@@ -8,7 +9,7 @@ import { authorOf, causeOf, historyOff, timeOf, VersionList, writeIdOf } from '.
 import { commonFolder, rollBack } from './rollback.js';
 import { isSecret, MASK } from './secrets.js';
 import { groupBy, Table } from './table.js';
-import { keyLink, searchBox } from './url.js';
+import { fillSearchBoxes, keyLink, linkTo, parameter, searchBox } from './url.js';
 
 const PAGE_SIZE = 100;
 const LARGE_PAGE_SIZE = 1000;
@@ -86,7 +87,7 @@ async function completeWrite(list, shown) {
   }
 }
 
-export class Changes {
+class KeyChanges {
   constructor() {
     this.list = new VersionList('', true, PAGE_SIZE);
     this.summary = span('muted');
@@ -101,7 +102,8 @@ export class Changes {
     this.older.hidden = true;
     this.table.element.append(this.older);
     this.off = div('');
-    this.element = div('', heading('Recent changes', this.summary, this.prefix, this.search), this.table.element, this.off);
+    this.heading = heading('Recent changes', this.summary, this.prefix, this.search);
+    this.body = div('', this.table.element, this.off);
   }
 
   navigate() {
@@ -141,5 +143,30 @@ export class Changes {
     fill(this.summary, !list.disabled &&
       `${this.search.value && `${number(rows.length)} of `}${list.next && 'the latest '}${count(writes.length, 'change')}`);
     this.table.show(rows, this.search.value ? 'None of the loaded changes matches.' : noneText('No changes are recorded.', 'changes', list.path));
+  }
+}
+
+export class Changes {
+  constructor() {
+    this.tabs = [new KeyChanges(), new ClusterLog()];
+    this.selected = this.tabs[0];
+    this.links = [h('a', { href: linkTo('changes', {}) }, 'Keys'), h('a', { href: linkTo('changes', { tab: 'log' }) }, 'All events')];
+    this.nav = h('nav', { class: 'tabs', 'aria-label': 'Changes' }, ...this.links);
+    this.element = div('');
+  }
+
+  navigate() {
+    this.selected = this.tabs[parameter('tab') === 'log' ? 1 : 0];
+    this.links.forEach((link, at) => link.setAttribute('aria-current', String(this.tabs[at] === this.selected)));
+    if (!this.element.contains(this.selected.body)) {
+      this.element.replaceChildren(this.selected.heading, this.nav, this.selected.body);
+      fillSearchBoxes();
+    }
+    this.selected.navigate();
+  }
+
+  /** @param {NodeStatus} node @param {boolean} changed */
+  refresh(node, changed) {
+    return this.selected.refresh(node, changed);
   }
 }

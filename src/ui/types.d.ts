@@ -43,6 +43,7 @@ interface Version extends Attribution {
   Key: string; Index: number; Cause: string; Deleted: boolean; Value: string | null; Flags: string;
   Prefix?: boolean; ValueMissing?: boolean;
 }
+interface LogEvent extends Attribution { Index: number; Kind: string; Action: string; Name: string; Prefix: boolean; Detail: string; Cause?: string }
 interface RevertPlan { Index: number; Changes: { Key: string; Action: string; Erased?: string; Restore?: string }[]; ContinueAfter?: string }
 interface RevertStep { Key: string; KeyBytes?: string; Recurse: boolean; To: number }
 /** The revert of one key to the index `to`. A write after `guard` prevents it. */

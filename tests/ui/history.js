@@ -3,6 +3,22 @@ const assert = require('assert');
 const { securedNode, startCluster } = require('./cluster');
 const { until } = require('./wait');
 
+exports['the changes page shows the cluster log, filtered by kind and author'] = async ({ page }) => {
+  const { node, manager } = await securedNode();
+  const alice = await node.authorToken('Alice');
+  await node.putAs(alice, 'app/pool', 'private value', '<b>first</b>');
+  await page.openWithToken(node, 'changes', manager);
+  await page.click('a', 'All events');
+  await page.sees('.events tbody tr:first-child', '<b>first</b>');
+  await page.sees('.events', 'token-create');
+  await page.sees('main', 'Complete since');
+  assert.ok(!(await page.texts('main')).join().includes('private value'));
+  await page.type('[aria-label=Author]', 'alice');
+  await until('one event is left', async () => (await page.texts('.events tbody tr')).length === 1);
+  await page.openWithToken(node, 'changes?tab=log&kind=leader', manager);
+  await page.sees('.events tbody tr:first-child', 'leader-elected');
+};
+
 exports['the history shows who changed what, and rolls a key back'] = async ({ page }) => {
   const { node, manager } = await securedNode();
   const alice = await node.authorToken('Alice');
