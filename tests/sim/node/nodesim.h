@@ -99,6 +99,8 @@
     X(history_across_terms)     \
     X(history_from_snapshots)   \
     X(history_after_restores)   \
+    X(log_leaders)              \
+    X(log_outages)              \
     X(sqlite_runs)
 
 #define NODESIM_APP_COUNTS(X) \

@@ -29,6 +29,10 @@ void oracle_history_committed(struct world *world, raft_index index,
 bool history_has_settled(struct world *world);
 void oracle_history_read(const struct op *op); /* its host has just answered it */
 
+/* oracles_log.c */
+bool log_has_settled(struct world *world);
+void oracle_log_check(struct world *world);
+
 /* oracles_lock.c */
 bool op_is_lock(const struct op *op);
 void oracle_lock_committed(struct world *world, const struct rk_frame *frame,

@@ -579,6 +579,8 @@ static bool heal(struct world *world)
     }
     await(world, history_has_settled, HEAL_TIMEOUTS * timeout_us, "key history is not enabled");
     await(world, is_at_rest, quiet_us(world), "the work does not end");
+    await(world, log_has_settled, quiet_us(world), "the cluster log does not catch up");
+    oracle_log_check(world);
     if (world->hardware.is_slow) {
         endurance_play(world);
     } else if (world->apps == NULL) {
