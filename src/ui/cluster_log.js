@@ -28,7 +28,7 @@ function nameOf({ Kind, Name, Prefix }) {
   return ['app', 'rollout'].includes(Kind) && !Prefix ? h('a', { class: 'mono', href: linkTo('apps', { app: Name }) }, text) : span('mono', text);
 }
 
-/** @param {LogEvent} event */
+/** @param {LogEvent & {id: string}} event */
 const cellsOf = (event) => [div('stack', nameOf(event), span('muted', visible(event.Detail))), state(toneOf(event), event.Action),
   authorOf(event), visible(event.Message), timeOf(event)];
 

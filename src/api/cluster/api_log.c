@@ -1,5 +1,4 @@
 /* api_log.c -- GET /v1/log: merges the journal and the key history into pages of the cluster log. */
-#include <ctype.h>
 #include <inttypes.h>
 #include <string.h>
 
@@ -11,6 +10,7 @@
 #include "api/request.h"
 #include "api/router.h"
 #include "api/timestamp.h"
+#include "base/ascii.h"
 #include "base/equal.h"
 #include "base/heap.h"
 #include "base/min.h"
@@ -152,7 +152,8 @@ static bool contains_any_case(struct rk_bytes text, struct rk_bytes part)
 {
     for (uint32_t start = 0; start + part.size <= text.size; start++) {
         uint32_t i = 0;
-        while (i < part.size && tolower(text.data[start + i]) == tolower(part.data[i])) {
+        while (i < part.size &&
+               rk_ascii_lower(text.data[start + i]) == rk_ascii_lower(part.data[i])) {
             i++;
         }
         if (i == part.size) {

@@ -1,4 +1,5 @@
 """The cases of log_tells_what_happened.sh."""
+
 import json
 import os
 import shlex
@@ -22,8 +23,11 @@ class User:
 
     def command(self, line, node=None):
         address = node.client if node else ",".join(one.client for one in self.cluster.running())
-        return {"args": ["raftkv", *shlex.split(line)], "text": True,
-                "env": dict(os.environ, RAFTKV_ADDR=address, RAFTKV_TOKEN=self.token)}
+        return {
+            "args": ["raftkv", *shlex.split(line)],
+            "text": True,
+            "env": dict(os.environ, RAFTKV_ADDR=address, RAFTKV_TOKEN=self.token),
+        }
 
     def run(self, line, status=0, stdin="", node=None):
         done = subprocess.run(**self.command(line, node), input=stdin, capture_output=True, timeout=300)
@@ -40,10 +44,17 @@ class User:
         return json.loads(self.run(f"log --limit 0 --json {flags}", node=node))
 
     def awaits(self, action, name):
-        return wait_for(f"{action} {name}", lambda: [e for e in self.log() if (e["Action"], e["Name"]) == (action, name)], 90, 0.2)[0]
+        return wait_for(
+            f"{action} {name}",
+            lambda: [e for e in self.log() if (e["Action"], e["Name"]) == (action, name)],
+            90,
+            0.2,
+        )[0]
 
     def hire(self, name, policy="global-management"):
-        return User(self.cluster, self.run(f"acl token create --policy {policy} --description {name}").strip())
+        return User(
+            self.cluster, self.run(f"acl token create --policy {policy} --description {name}").strip()
+        )
 
     def lock(self, key, **session):
         session_id = self.put("session/create", {"LockDelay": "0s"} | session)["ID"]
@@ -58,13 +69,19 @@ def summary(event):
 def assert_in_order(events, expected):
     rest = [summary(event) for event in reversed(events)]
     for one in expected:
-        assert one in rest, f"{one} is missing or too early in {[summary(event) for event in reversed(events)]}"
+        assert one in rest, (
+            f"{one} is missing or too early in {[summary(event) for event in reversed(events)]}"
+        )
         rest = rest[rest.index(one) + 1:]
 
 
 def wait_for_journal(cluster, token=""):
     for node in cluster.nodes:
-        wait_for("the first leader's event", lambda: (node.json("/v1/log?stale", token=token) or {}).get("Events"), 90)
+        wait_for(
+            "the first leader's event",
+            lambda: (node.json("/v1/log?stale", token=token) or {}).get("Events"),
+            90,
+        )
 
 
 def serves(user, version):
@@ -81,21 +98,33 @@ def play_apps(alice, bob):
     bob.run("app rollback shop --yes -m 'checkout fails'")
     assert "bob" in alice.run("app status shop")
     assert "bob" not in alice.run("app log shop")
-    assert "version 2 was withdrawn" in alice.notes and "bob" in alice.notes and "checkout fails" in alice.notes, alice.notes
+    assert (
+        "version 2 was withdrawn" in alice.notes and "bob" in alice.notes and "checkout fails" in alice.notes
+    ), alice.notes
     alice.run("app set shop --layer shop/app.yaml --steps 1,100% --overwrite -m policy")
     alice.run("kv put shop/app.yaml 'sale: 3' -m third")
     alice.awaits("rollout-start", "shop")
     bob.run("app promote shop --all --yes -m 'no instances'")
     bob.run("app freeze sh -m incident")
     alice.run("app unfreeze sh -m over")
-    return [("alice", "key-put", "shop/app.yaml", "first"), ("alice", "app-set", "shop", "define"),
-            ("bob", "app-rollback", "shop", "checkout fails"), ("alice", "app-set", "shop", "policy"),
-            (None, "rollout-start", "shop", ""), ("bob", "app-promote", "shop", "no instances"), (None, "rollout-end", "shop", ""),
-            ("bob", "app-freeze", "sh", "incident"), ("alice", "app-unfreeze", "sh", "over")]
+    return [
+        ("alice", "key-put", "shop/app.yaml", "first"),
+        ("alice", "app-set", "shop", "define"),
+        ("bob", "app-rollback", "shop", "checkout fails"),
+        ("alice", "app-set", "shop", "policy"),
+        (None, "rollout-start", "shop", ""),
+        ("bob", "app-promote", "shop", "no instances"),
+        (None, "rollout-end", "shop", ""),
+        ("bob", "app-freeze", "sh", "incident"),
+        ("alice", "app-unfreeze", "sh", "over"),
+    ]
 
 
 def play_settings(alice, bob):
-    operations = [{"KV": {"Verb": "set", "Key": key, "Value": "eA=="}} for key in ["shop/eu/a", "shop/eu/b", "shop/us", "bank/rate"]]
+    operations = [
+        {"KV": {"Verb": "set", "Key": key, "Value": "eA=="}}
+        for key in ["shop/eu/a", "shop/eu/b", "shop/us", "bank/rate"]
+    ]
     alice.run("txn - -m bulk", stdin=json.dumps(operations))
     alice.run(f"kv put bank/pin {SECRET}")
     bob.run("acl policy update team - -m wider", stdin=TEAM_RULES + "\n")
@@ -106,14 +135,23 @@ def play_settings(alice, bob):
     bob.run("history configure --max-versions 500 --yes -m fewer")
     alice.run("kv put bank/pin other")
     bob.run("kv forget bank/pin --yes -m leaked")
-    return [("alice", "key-transaction", "", "bulk"), ("bob", "policy-update", "team", "wider"),
-            ("alice", "schema-set", "bank/limits/", "typed"), ("bob", "schema-delete", "bank/limits/", "untyped"),
-            ("alice", "secret-add", "bank/vault/", "hide"), ("bob", "quota-set", "shop/", "share"),
-            ("bob", "history-configure", "", "fewer"), ("bob", "history-erase", "bank/pin", "leaked")]
+    return [
+        ("alice", "key-transaction", "", "bulk"),
+        ("bob", "policy-update", "team", "wider"),
+        ("alice", "schema-set", "bank/limits/", "typed"),
+        ("bob", "schema-delete", "bank/limits/", "untyped"),
+        ("alice", "secret-add", "bank/vault/", "hide"),
+        ("bob", "quota-set", "shop/", "share"),
+        ("bob", "history-configure", "", "fewer"),
+        ("bob", "history-erase", "bank/pin", "leaked"),
+    ]
 
 
 def play_services(alice, bob):
-    alice.put("agent/service/register?node=box", {"Name": "db", "Port": 5432, "Check": {"TTL": "1h", "Status": "passing"}})
+    alice.put(
+        "agent/service/register?node=box",
+        {"Name": "db", "Port": 5432, "Check": {"TTL": "1h", "Status": "passing"}},
+    )
     alice.put(f"agent/check/fail/service:db?node=box&note={SECRET}")
     same(alice.awaits("service-down", "db")["Cause"], "check_failed")
     alice.put("agent/check/pass/service:db?node=box")
@@ -127,9 +165,17 @@ def play_services(alice, bob):
     bob.run("service maintenance --host --node box on -m reboot")
     bob.run("service maintenance --host --node box off")
     wait_for("the return", lambda: alice.log("--kind service")[0]["Action"] == "service-up")
-    return [(None, "service-down", "db", ""), (None, "service-up", "db", ""), ("bob", "instance-drain", "db", "disk swap"),
-            (None, "service-down", "db", ""), ("bob", "instance-undrain", "db", "done"), ("alice", "service-drain", "db", "upgrade"),
-            (None, "service-undrain", "db", ""), ("bob", "machine-drain", "box", "reboot"), ("bob", "machine-undrain", "box", "")]
+    return [
+        (None, "service-down", "db", ""),
+        (None, "service-up", "db", ""),
+        ("bob", "instance-drain", "db", "disk swap"),
+        (None, "service-down", "db", ""),
+        ("bob", "instance-undrain", "db", "done"),
+        ("alice", "service-drain", "db", "upgrade"),
+        (None, "service-undrain", "db", ""),
+        ("bob", "machine-drain", "box", "reboot"),
+        ("bob", "machine-undrain", "box", ""),
+    ]
 
 
 def play_locks(alice, bob):
@@ -141,14 +187,23 @@ def play_locks(alice, bob):
     bob.run("kv delete bank/job -m hung")
     alice.lock("bank/cron", TTL="1s")
     same(alice.awaits("lock-lost", "bank/cron")["Cause"], "ttl_expired")
-    return [("bob", "lock-break", "shop/leader", "stuck"), ("bob", "lock-break", "bank/job", "hung"), (None, "lock-lost", "bank/cron", "")]
+    return [
+        ("bob", "lock-break", "shop/leader", "stuck"),
+        ("bob", "lock-break", "bank/job", "hung"),
+        (None, "lock-lost", "bank/cron", ""),
+    ]
 
 
 def play_cluster(cluster, alice, bob):
     old = cluster.wait_for_leader()
     follower = next(node for node in cluster.nodes if node is not old)
-    response = follower.request("POST", "/v1/cluster/members", {"name": "n4", "peer_address": "127.0.0.1:1", "learner": True},
-                                token=bob.token, headers={"X-Raftkv-Message": "grow"})
+    response = follower.request(
+        "POST",
+        "/v1/cluster/members",
+        {"name": "n4", "peer_address": "127.0.0.1:1", "learner": True},
+        token=bob.token,
+        headers={"X-Raftkv-Message": "grow"},
+    )
     same(response.status, 200, response.body)
     alice.run("member remove n4 -m shrink", node=old)
     old.kill()
@@ -156,8 +211,13 @@ def play_cluster(cluster, alice, bob):
     alice.awaits("member-down", old.name)
     old.start()
     alice.awaits("member-up", old.name)
-    return [("bob", "member-add", "n4", "grow"), ("alice", "member-remove", "n4", "shrink"), (None, "leader-elected", new.name, ""),
-            (None, "member-down", old.name, ""), (None, "member-up", old.name, "")]
+    return [
+        ("bob", "member-add", "n4", "grow"),
+        ("alice", "member-remove", "n4", "shrink"),
+        (None, "leader-elected", new.name, ""),
+        (None, "member-down", old.name, ""),
+        (None, "member-up", old.name, ""),
+    ]
 
 
 def same_everywhere(cluster, user):
@@ -166,19 +226,28 @@ def same_everywhere(cluster, user):
 
 
 def check_filters(alice, events):
-    same([summary(e)[1] for e in alice.log("--kind schema,secret")], ["secret-add", "schema-delete", "schema-set"])
+    same(
+        [summary(e)[1] for e in alice.log("--kind schema,secret")],
+        ["secret-add", "schema-delete", "schema-set"],
+    )
     same(alice.log("--author BOB"), [e for e in events if summary(e)[0] == "bob"])
     same({e["Name"] for e in alice.log("--name shop/eu")}, {"shop/eu/", "shop/", "sh"})
     middle = next(e for e in events if e["Action"] == "secret-add")
     same(alice.log(f"--since {middle['Index']}"), [e for e in events if e["Index"] > middle["Index"]])
     same(alice.log(f"--until {middle['Index']}"), [e for e in events if e["Index"] <= middle["Index"]])
-    assert middle in alice.log(f"--until {middle['Time']}") and middle not in alice.log(f"--since {middle['Time']}")
+    assert middle in alice.log(f"--until {middle['Time']}") and middle not in alice.log(
+        f"--since {middle['Time']}"
+    )
     same(alice.log("--since 12h"), events)
     same(json.loads(alice.run("log --limit 3 --json")), events[:3])
     assert "older events follow" in alice.notes
     same(len(alice.run("log --limit 0").splitlines()), len(events) + 1)
-    for flags, status, text in [("--kind keys", 1, "must be one or more of key,app"), ("--since soon", 2, "an age such as 1h"),
-                                ("--since 1h --until 2h", 1, "later than since"), ("--until 1h --follow", 2, "--follow")]:
+    for flags, status, text in [
+        ("--kind keys", 1, "must be one or more of key,app"),
+        ("--since soon", 2, "an age such as 1h"),
+        ("--since 1h --until 2h", 1, "later than since"),
+        ("--until 1h --follow", 2, "--follow"),
+    ]:
         alice.run(f"log {flags}", status)
         assert text in alice.notes, alice.notes
     node, pages, cursor = alice.cluster.nodes[0], [], ""
@@ -192,9 +261,19 @@ def check_filters(alice, events):
 
 def check_team(team):
     events = team.log()
-    same({(e["Kind"], e["Name"]) for e in events},
-         {("key", "shop/app.yaml"), ("key", "shop/"), ("app", "shop"), ("rollout", "shop"), ("quota", "shop/"), ("service", "db"),
-          ("drain", "db"), ("lock", "shop/leader")})
+    same(
+        {(e["Kind"], e["Name"]) for e in events},
+        {
+            ("key", "shop/app.yaml"),
+            ("key", "shop/"),
+            ("app", "shop"),
+            ("rollout", "shop"),
+            ("quota", "shop/"),
+            ("service", "db"),
+            ("drain", "db"),
+            ("lock", "shop/leader"),
+        },
+    )
     same([e["Keys"] for e in events if e["Message"] == "bulk"], [3])
     assert not any("Node" in e or " on " in e["Detail"] for e in events), events
 
@@ -207,7 +286,11 @@ def test_every_member_tells_who_did_what():
         alice, bob = root.hire("alice"), root.hire("bob")
         root.run("acl policy create team -", stdin=TEAM_RULES)
         team = root.hire("team", "team")
-        expected = [step for play in [play_apps, play_settings, play_services, play_locks] for step in play(alice, bob)]
+        expected = [
+            step
+            for play in [play_apps, play_settings, play_services, play_locks]
+            for step in play(alice, bob)
+        ]
         expected += play_cluster(cluster, alice, bob)
         alice.run(f"acl token delete {json.loads(bob.run('acl token read --json'))['AccessorID']} -m left")
         events = same_everywhere(cluster, alice)
@@ -228,7 +311,14 @@ def test_every_member_tells_who_did_what():
             node.kill()
         cluster.start()
         events = same_everywhere(cluster, alice)
-        assert_in_order(events, [*expected, ("alice", "secret-remove", "bank/vault/", "after the backup"), ("alice", "restore", "", "undo")])
+        assert_in_order(
+            events,
+            [
+                *expected,
+                ("alice", "secret-remove", "bank/vault/", "after the backup"),
+                ("alice", "restore", "", "undo"),
+            ],
+        )
         assert "shop/lost" not in json.dumps(events)
         assert "key events are complete since" in alice.notes, alice.notes
 
@@ -240,6 +330,7 @@ def test_follow_prints_each_event_once_across_an_election():
 
         def printed():
             return [json.loads(line) for line in Path(output.name).read_text().split("\n")[:-1]]
+
         with subprocess.Popen(**user.command("log --follow --json"), stdout=output) as follower:
             try:
                 wait_for("the first lines", printed)
@@ -262,7 +353,10 @@ def test_ordinary_work_adds_no_entries():
         before = node.json("/v1/log?kind=lock")["Index"]
         for number in range(10):
             user.put(f"kv/key{number}", "x")
-            user.put("catalog/register", {"Node": "far", "Address": "192.0.2.1", "Service": {"Service": f"new{number}"}})
+            user.put(
+                "catalog/register",
+                {"Node": "far", "Address": "192.0.2.1", "Service": {"Service": f"new{number}"}},
+            )
             user.put(f"kv/lock?acquire={session}")
             user.put(f"kv/lock?release={session}")
         page = node.json("/v1/log?kind=lock,service")
@@ -280,8 +374,10 @@ def test_full_store_and_disabled_history_keep_the_log():
             number += 1
         user.run("app freeze -m full")
         user.run("kv delete job")
-        same([(e["Action"], e["Author"]["Address"]) for e in user.log()[:3]],
-             [("lock-break", "127.0.0.1"), ("app-freeze", "127.0.0.1"), ("history-disable", "127.0.0.1")])
+        same(
+            [(e["Action"], e["Author"]["Address"]) for e in user.log()[:3]],
+            [("lock-break", "127.0.0.1"), ("app-freeze", "127.0.0.1"), ("history-disable", "127.0.0.1")],
+        )
         assert "key events are not recorded" in user.notes, user.notes
 
 
@@ -290,9 +386,15 @@ def test_large_history_is_searched_by_the_worker():
         user = User(cluster)
         user.run("kv put first x -m oldest")
         for batch in range(280):
-            user.put("txn", [{"KV": {"Verb": "set", "Key": f"many/{batch}/{key}", "Value": "eA=="}} for key in range(64)])
+            user.put(
+                "txn",
+                [{"KV": {"Verb": "set", "Key": f"many/{batch}/{key}", "Value": "eA=="}} for key in range(64)],
+            )
         events = user.log("--kind key")
-        same([(e["Name"], e["Keys"]) for e in events], [(f"many/{batch}/", 64) for batch in reversed(range(280))] + [("first", 1)])
+        same(
+            [(e["Name"], e["Keys"]) for e in events],
+            [(f"many/{batch}/", 64) for batch in reversed(range(280))] + [("first", 1)],
+        )
         same(user.log("--author nobody"), [])
 
 

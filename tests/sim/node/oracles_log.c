@@ -26,7 +26,8 @@ bool log_has_settled(struct world *world)
 {
     const struct host *leader = host_leader(world);
 
-    return leader != NULL && journal_feed_deadline_ms(&leader->node->journal_feed) == UINT64_MAX &&
+    return leader != NULL && !leader->node->context.is_handing_over &&
+           journal_feed_deadline_ms(&leader->node->journal_feed) == UINT64_MAX &&
            leader->node->context.last_applied == leader->node->context.view.last.index;
 }
 
@@ -87,7 +88,9 @@ static void page_check(struct listing *it, const struct host *host, char cursor[
     char target[128];
     const struct http_request request = {
         .method = HTTP_GET, .method_name = "GET", .target = target};
-    struct rk_json_value page, events, event;
+    struct rk_json_value page;
+    struct rk_json_value events;
+    struct rk_json_value event;
     struct http_response response;
     struct rk_json_fault fault;
     struct rk_json_walk walk;
