@@ -62,6 +62,16 @@ static bool is_covered(const struct omap *trees, struct rk_bytes key)
     return item != NULL && rk_bytes_has_prefix(key, omap_item_key(item));
 }
 
+static enum sm_usage usage_of(enum sm_image_type table, struct rk_bytes key)
+{
+    if (table == SM_IMAGE_REGISTRY) {
+        const uint8_t row = *key.data;
+        return row == REGISTRY_ROW_QUERY || row == REGISTRY_ROW_EVENT ? SM_USAGE_DATA
+                                                                      : SM_USAGE_SERVICE;
+    }
+    return table == SM_IMAGE_SESSIONS ? SM_USAGE_HANDOVER : SM_USAGE_DATA;
+}
+
 /* A `size` of 0 removes the row. */
 static void row_resize(struct sm_growth *growth, enum sm_image_type table, struct rk_bytes key,
                        uint64_t size, enum sm_usage usage)
@@ -89,15 +99,14 @@ static void row_resize(struct sm_growth *growth, enum sm_image_type table, struc
 void sm_growth_write(struct sm_growth *growth, enum sm_image_type table, struct rk_bytes key,
                      uint32_t value_size)
 {
-    row_resize(growth, table, key, omap_size_of(key.size, value_size),
-               table == SM_IMAGE_SESSIONS ? SM_USAGE_HANDOVER : SM_USAGE_DATA);
+    row_resize(growth, table, key, omap_size_of(key.size, value_size), usage_of(table, key));
 }
 
 static void row_remove(struct sm_growth *growth, enum sm_image_type table, struct rk_bytes key)
 {
     if (growth->ledger != NULL &&
         (table_of(growth->root, table) != NULL || growth->ledger->rows[table].root != NULL)) {
-        row_resize(growth, table, key, 0, SM_USAGE_DATA);
+        row_resize(growth, table, key, 0, usage_of(table, key));
     }
 }
 
@@ -112,7 +121,9 @@ static void tree_remove(struct sm_growth *growth, enum sm_image_type table, stru
     if (!is_covered(&ledger->trees[table], prefix)) {
         const uint64_t size = omap_prefix_total(table_of(growth->root, table), prefix).size;
         (void)omap_delete_prefix(&ledger->trees[table], prefix);
-        omap_put(&ledger->trees[table], &(struct omap_entry){.key = prefix, .flags = 0 - size});
+        omap_put(&ledger->trees[table],
+                 &(struct omap_entry){
+                     .key = prefix, .flags = 0 - size, .lock_index = usage_of(table, prefix)});
     }
 }
 

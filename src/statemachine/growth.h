@@ -18,6 +18,7 @@ enum sm_usage {
     SM_USAGE_DATA,
     SM_USAGE_NEW_LOCK, /* locks on keys that were never locked, and semaphores */
     SM_USAGE_HANDOVER, /* sessions, and locks on keys that were locked before */
+    SM_USAGE_SERVICE,  /* nodes, instances, checks, maintenance, and the tokens of logins */
     SM_USAGES_COUNT,
 };
 

@@ -12,8 +12,7 @@
 enum {
     /* With this much room left, an overestimate is harmless and saves a lookup for each write. */
     AMPLE_BYTES = 64 << 20,
-    /* A backup may exceed the limit by this fraction, because a full state is slightly above it. */
-    RESTORE_MARGIN_DIVISOR = 8,
+    RESTORE_LOCKS_DIVISOR = 8, /* see quota_restore_refusal() */
     RESERVE_DIVISOR = 16,
     /* The value of a new lock may later grow to SM_LOCK_VALUE_SIZE, which is less than this multiple of its size. */
     NEW_LOCK_WEIGHT = 8,
@@ -110,15 +109,31 @@ void quota_turn(struct node_quota *quota, struct node_context *context,
 
 /* -- admission -- */
 
+/* Services, sessions and tokens have a reserve beyond that of the locks, which no key can use. It makes up for the room that keys
+ * have taken, so it is closed if the state would exceed the limit even without keys. */
+static bool fits_service_reserve(const struct node_context *context, const struct sm_root *root,
+                                 uint64_t size)
+{
+    const uint64_t limit = context->state_limit;
+
+    return size <= limit + lock_reserve(context) + limit / RESERVE_DIVISOR &&
+           size <= limit + omap_total(root->kv).size;
+}
+
 /* Whether a full state of `used` bytes accepts a command whose net size change is `balance`. */
 static bool fits(const struct node_context *context, const struct sm_root *root, uint64_t used,
                  uint64_t pending_growth, const struct sm_balance *balance)
 {
-    const int64_t data = balance->bytes[SM_USAGE_DATA];
+    const int64_t services = balance->bytes[SM_USAGE_SERVICE];
+    const int64_t data = balance->bytes[SM_USAGE_DATA] + services;
     const int64_t new_locks = balance->bytes[SM_USAGE_NEW_LOCK];
     const int64_t total = data + new_locks + balance->bytes[SM_USAGE_HANDOVER];
     const uint64_t added = total > 0 ? (uint64_t)total : 0;
 
+    if (balance->bytes[SM_USAGE_DATA] <= 0 && new_locks <= 0 &&
+        fits_service_reserve(context, root, used + added)) {
+        return true;
+    }
     if (used + added <= context->state_limit + lock_reserve(context)) {
         return added == 0 || data <= 0;
     }
@@ -189,9 +204,12 @@ const char *quota_restore_refusal(struct node_quota *quota, const struct node_co
                                   uint64_t size)
 {
     const uint64_t limit = context->state_limit;
+    /* A full state has used the reserves of locks and services. The former is out of proportion to a very small limit. */
+    const uint64_t margin =
+        rk_min_u64(lock_reserve(context), limit / RESTORE_LOCKS_DIVISOR) + limit / RESERVE_DIVISOR;
     char texts[2][RK_SIZE_TEXT_SIZE];
 
-    if (limit == 0 || size <= limit + limit / RESTORE_MARGIN_DIVISOR) {
+    if (limit == 0 || size <= limit + margin) {
         return NULL;
     }
     (void)snprintf(quota->reason, sizeof(quota->reason),

@@ -1,7 +1,8 @@
 /* quota.h -- max-state-size: the leader refuses writes that would grow a state that has reached it.
  *
  * A full state still accepts an exchange: a command that adds some rows and frees at least as much in
- * others. Locks and the key history each have a reserve beyond the limit.
+ * others. Locks, services and the key history each have a reserve beyond the limit. The quotas of folders
+ * are a different mechanism: see statemachine/quotas.h.
  *
  * The leader decides before it proposes, so replicas apply every entry alike, whatever their own
  * limits, and a state above the limit still loads. Heartbeats exchange the members' limits; the

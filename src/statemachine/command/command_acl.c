@@ -296,8 +296,9 @@ static void audit(const struct sm_command *command, struct rk_buf *texts)
 static void measure(struct sm_growth *growth, const struct sm_command *command)
 {
     if (command->type == SM_COMMAND_ACL_LOGIN) {
-        sm_growth_write(growth, SM_IMAGE_REGISTRY,
-                        (struct rk_bytes){command->acl.id.bytes, RK_UUID_SIZE},
+        uint8_t key[1 + RK_UUID_SIZE] = {ACL_ROW};
+        memcpy(&key[1], command->acl.id.bytes, RK_UUID_SIZE);
+        sm_growth_write(growth, SM_IMAGE_REGISTRY, (struct rk_bytes){key, sizeof(key)},
                         growth->encoded_size);
     }
 }

@@ -54,7 +54,7 @@ for n in 1 2 3; do
     log_comes_to_say "$n" 'event=state_full'
 done
 call 200 PUT 1 session/create
-refused 1 agent/service/register -d '{"Name": "other"}'
+call 200 PUT 1 agent/service/register -d '{"Name": "other"}'
 call 404 GET 2 kv/new
 call 200 PUT 1 agent/service/register -d "$SERVICE"
 call 200 PUT 1 'agent/check/warn/service:web?note=a-longer-output'

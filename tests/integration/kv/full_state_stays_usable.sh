@@ -77,11 +77,6 @@ refused 'kv/b/10?rename=b/100'
 call 200 PUT 'kv/busy?rename=idle' -H 'Idempotency-Key: rename'
 cli kv revert shop/ --recurse --to "$GOOD" --yes
 field_is 'kv/shop/?keys' . '["shop/a"]' || fail "the revert did not restore the key"
-SERVICE='{"Name": "web", "Check": {"CheckID": "two", "TTL": "1h"}}'
-refused agent/service/register -d "$SERVICE"
-call 200 PUT 'agent/service/register?replace-existing-checks' -d "$SERVICE"
-call 200 PUT txn -d '[{"Node": {"Verb": "set", "Node": {"Node": "replacement", "Address": "192.0.2.2"}}},
-                      {"Node": {"Verb": "delete", "Node": {"Node": "old"}}}]'
 call 200 PUT schema/typed/ -d '{"type": "number"}'
 refused schema/typed/ -d '{"type": "boolean"}'
 call 200 PUT "query/$QUERY" -d '{"Name": "two", "Service": {"Service": "web"}}'
@@ -97,6 +92,11 @@ cluster_start
 wait_for 20 "the lower limit" field_is status/node .max_state_size 65536
 rename_all b c
 lock_use leader 'the third'
+SERVICE='{"Name": "web", "Check": {"CheckID": "two", "TTL": "1h"}}'
+refused agent/service/register -d "$SERVICE"
+call 200 PUT 'agent/service/register?replace-existing-checks' -d "$SERVICE"
+call 200 PUT txn -d '[{"Node": {"Verb": "set", "Node": {"Node": "replacement", "Address": "192.0.2.2"}}},
+                      {"Node": {"Verb": "delete", "Node": {"Node": "old"}}}]'
 refused kv/new -d 1
 mkdir "$WORK/config"
 echo 1 >"$WORK/config/small"

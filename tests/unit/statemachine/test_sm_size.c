@@ -241,9 +241,9 @@ static void apply_as_predicted(struct sm_command command)
     const int64_t before = (int64_t)size();
 
     apply(command);
-    ck_assert_int_eq((int64_t)size() - before, it.bytes[SM_USAGE_DATA] +
-                                                   it.bytes[SM_USAGE_NEW_LOCK] +
-                                                   it.bytes[SM_USAGE_HANDOVER]);
+    ck_assert_int_eq((int64_t)size() - before,
+                     it.bytes[SM_USAGE_DATA] + it.bytes[SM_USAGE_NEW_LOCK] +
+                         it.bytes[SM_USAGE_HANDOVER] + it.bytes[SM_USAGE_SERVICE]);
 }
 
 /* Every sequence of three operations on keys that overlap, of which one has a TTL and one a lock. */

@@ -441,7 +441,7 @@ START_TEST(only_a_new_registration_needs_room)
         struct rk_buf frame = command_frame(&command);
         const struct sm_balance balance =
             sm_size_balance(now(), rk_frame_body(rk_buf_bytes(&frame)));
-        ck_assert_int_eq(balance.bytes[SM_USAGE_DATA] > 0, i == 0);
+        ck_assert_int_eq(balance.bytes[SM_USAGE_SERVICE] > 0, i == 0);
         ck_assert_int_eq(apply(command), SM_DONE);
         rk_buf_done(&frame);
     }
