@@ -26,6 +26,7 @@ static const struct {
     [BACKUP_APPS] = {"apps", SM_IMAGE_APPS, "d"}, /* see statemachine/apps/rows.h */
     [BACKUP_APP_VERSIONS] = {"app versions", SM_IMAGE_APPS, "v"},
     [BACKUP_SECRET_PREFIXES] = {"secret prefixes", SM_IMAGE_REGISTRY, "xs"},
+    [BACKUP_QUOTAS] = {"quotas", SM_IMAGE_REGISTRY, "xq"},
     [BACKUP_ACL_TOKENS] = {"ACL tokens", SM_IMAGE_REGISTRY, {ACL_ROW, ACL_TOKENS}},
     [BACKUP_ACL_POLICIES] = {"ACL policies", SM_IMAGE_REGISTRY, {ACL_ROW, ACL_POLICIES}},
     [BACKUP_ACL_ROLES] = {"ACL roles", SM_IMAGE_REGISTRY, {ACL_ROW, ACL_ROLES}},

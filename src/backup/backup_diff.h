@@ -24,6 +24,7 @@ enum backup_kind {
     BACKUP_APPS,
     BACKUP_APP_VERSIONS,
     BACKUP_SECRET_PREFIXES,
+    BACKUP_QUOTAS,
     BACKUP_ACL_TOKENS, /* from here on, ACL objects */
     BACKUP_ACL_POLICIES,
     BACKUP_ACL_ROLES,

@@ -8,6 +8,7 @@
 #include "base/heap.h"
 #include "statemachine/apps/record.h"
 #include "statemachine/apps/rollout.h"
+#include "statemachine/quotas.h"
 #include "statemachine/schemas.h"
 #include "statemachine/versions/versions.h"
 
@@ -16,6 +17,7 @@ enum { TEXT_SIZE_MAX = OMAP_KEY_SIZE_MAX, LOSSES_LISTED_MAX = 20 };
 enum kind {
     SECRET_PREFIX,
     SCHEMA,
+    QUOTA,
     HISTORY,
     HISTORY_EXCLUSION,
     ROLLOUT_POLICY,
@@ -43,6 +45,7 @@ static const struct {
 } wordings[KINDS_COUNT] = {
     [SECRET_PREFIX] = {"the secret prefix ", "was removed", NULL, NULL},
     [SCHEMA] = {"the schema of ", "was removed", "was replaced", NULL},
+    [QUOTA] = {"the quota of ", "was removed", "was replaced", NULL},
     [HISTORY] = {"the key history", "was disabled", NULL, NULL},
     [HISTORY_EXCLUSION] = {"the history's exclusion of ", "was removed", NULL, NULL},
     [ROLLOUT_POLICY] = {"the rollout policy of app ", "was removed", "was replaced", NULL},
@@ -84,6 +87,7 @@ static void settings_add(struct protections *list, const struct sm_root *root)
     const struct rk_bytes secrets = secret_prefixes_get(root->registry.rows).rules;
     struct rk_bytes excludes = sm_versions_config(root).excludes;
     struct sm_schema schema = {.prefix = unnamed};
+    struct sm_quota quota = {.prefix = unnamed};
     struct rk_bytes prefix;
 
     for (uint32_t i = 0; i < acl_rules_count(secrets); i++) {
@@ -91,6 +95,10 @@ static void settings_add(struct protections *list, const struct sm_root *root)
     }
     while (sm_schema_next(root, schema.prefix, &schema)) {
         add(list, SCHEMA, schema.prefix, checksum_add(schema.format, schema.text));
+    }
+    while (sm_quota_next(root->registry.rows, &quota)) {
+        const uint64_t limits[] = {quota.max_size, quota.max_keys};
+        add(list, QUOTA, quota.prefix, rk_crc32c(0, limits, sizeof(limits)));
     }
     if (root->versions.state.is_enabled) {
         add(list, HISTORY, unnamed, 0);

@@ -23,7 +23,7 @@
  * A `b`, `f` or `j` entry keeps the registry's wall_ms and epoch_ms of its creation as create_index and lock_index.
  *
  * Rows that begin with `a` are ACL objects (acl/store.h), and such orders are their index (acl/links.h). The row `xs`
- * belongs to acl/secret_prefixes.h.
+ * belongs to acl/secret_prefixes.h, and those that begin with `xq` to quota_row.h.
  *
  * The value of a check, node or instance row is its record. Names contain no NUL
  * (registry_name_is_legal()). The flags of a check row are the cluster time at which it expires, or 0. */

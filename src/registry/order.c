@@ -2,6 +2,7 @@
 #include "acl/store.h"
 #include "base/min.h"
 #include "registry/internal.h"
+#include "registry/quota_row.h"
 
 /* Up to this many instances, revisiting a node is cheaper than marking it. */
 enum { TOUCHED_FREELY_MAX = 8 };
@@ -304,6 +305,7 @@ void registry_follow(struct registry *registry, const struct omap_entry *row)
 
     registry_end_add(registry, row);
     registry_extra_follow(registry, row);
+    registry->has_quotas |= quota_row_is(row->key);
     if (*row->key.data == ACL_ROW) {
         registry->acl_index = rk_max_u64(registry->acl_index, row->modify_index);
         acl_follow(&registry->orders, row);

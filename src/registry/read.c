@@ -5,6 +5,7 @@
 #include "base/assert.h"
 #include "registry/internal.h"
 #include "registry/kept.h"
+#include "registry/quota_row.h"
 
 /* Also accepts an empty name, which callers use to build a key prefix. */
 static bool may_be_name(struct rk_bytes name)
@@ -81,7 +82,7 @@ bool registry_row_is_legal(const struct omap_entry *row)
             *row->key.data == REGISTRY_ROW_CHECK) &&
            (index_is_legal(row) || item_is_legal(row) || maintenance_is_legal(row) ||
             registry_kept_row_is_legal(row) || acl_row_is_legal(row) ||
-            secret_prefixes_row_is_legal(row));
+            secret_prefixes_row_is_legal(row) || quota_row_is_legal(row));
 }
 
 static void item_read(const struct omap_item *item, struct registry_item *ret)

@@ -30,6 +30,7 @@ struct registry {
     struct omap rows; /* see key.h */
     struct omap orders;
     bool has_touched;     /* see registry_entry_end() */
+    bool has_quotas;      /* some row is a quota (quota_row.h); saves each write a search */
     raft_index acl_index; /* index of the last ACL change; 0 before ACL bootstrap */
     uint64_t wall_ms;     /* Unix time of the entry that is being applied; 0: unknown */
     uint64_t epoch_ms; /* wall_ms less cluster time, which downtime and steps of the clock change */

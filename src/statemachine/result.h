@@ -43,6 +43,7 @@ enum sm_reason {
     SM_INVALID_CHAIN = 28,       /* apps/chain.h; since feature level 10 */
     SM_QUEUE_FULL = 29,          /* queue.h */
     SM_CHECK_TAKEN = 30,         /* the body is "instance NUL check"; since feature level 15 */
+    SM_QUOTA_EXCEEDED = 31,      /* the body is a struct sm_quota_excess (quotas.h) */
     SM_REASONS_COUNT,
 };
 

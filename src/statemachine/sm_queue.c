@@ -7,6 +7,7 @@
 #include "base/min.h"
 #include "statemachine/levels.h"
 #include "statemachine/queue_rows.h"
+#include "statemachine/quota_check.h"
 #include "statemachine/sm_internal.h"
 
 /* Hand-overs and discarded places in one entry. The remaining queues stay due. */
@@ -242,8 +243,10 @@ void sm_queue_store_body(struct sm *sm, const struct sm_kv_op *op, struct sm_res
         ret->reason = SM_LOCK_HELD;
         return;
     }
-    sm_lock_take(sm, entry_of(sm), op, ret);
-    grant_put(sm, op->key, ticket, true);
+    if (sm_quotas_admit(sm, op, false, ret)) {
+        sm_lock_take(sm, entry_of(sm), op, ret);
+        grant_put(sm, op->key, ticket, true);
+    }
 }
 
 void sm_queue_acquired(struct sm *sm, struct rk_bytes key, const struct rk_uuid *session)
@@ -478,8 +481,13 @@ static void place_add(struct sm *sm, const struct sm_command_queue *command,
     const bool is_new = !queue_get(sm->queues.root, command->key, &queue);
     const bool is_free = is_new && omap_find(sm->locks.root, command->key) == NULL &&
                          sm_lock_delay_end_ms(sm, command->key) <= entry_of(sm)->time_ms;
+    const struct sm_kv_op acquire = acquire_of(command->key, &command->session);
 
     ret->reason = admit(sm, command, &queue);
+    /* The grant creates a missing key. An empty value cannot grow an existing one, so that passes. */
+    if (ret->reason != SM_SESSION_UNKNOWN && !sm_quotas_admit(sm, &acquire, false, ret)) {
+        return;
+    }
     /* Full queues do not keep anybody from a lock for which nobody waits. */
     if (is_free && (ret->reason == SM_DONE || ret->reason == SM_QUEUE_FULL)) {
         ret->reason = SM_DONE;

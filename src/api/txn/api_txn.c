@@ -343,6 +343,7 @@ static void what_make(struct rk_buf *what, const struct txn_op *op,
     case SM_INVALID_CHAIN:
     case SM_QUEUE_FULL:
     case SM_CHECK_TAKEN:
+    case SM_QUOTA_EXCEEDED:
     case SM_REASONS_COUNT:
         rk_buf_append_text(what, "failed"); /* said by a node of another version */
         break;

@@ -7,6 +7,7 @@
 #include "statemachine/growth.h"
 #include "statemachine/key_visitor.h"
 #include "statemachine/queue_rows.h"
+#include "statemachine/quota_check.h"
 #include "statemachine/sm_internal.h"
 
 static void encode(const struct sm_command *command, struct rk_buf *buf)
@@ -78,7 +79,7 @@ static void apply(struct sm *sm, const struct sm_place *place, const struct sm_c
         return;
     }
     ret->reason = takes ? take_check(sm, place, op) : give_back_check(sm, op);
-    if (ret->reason != SM_DONE) {
+    if (ret->reason != SM_DONE || !sm_quotas_admit(sm, op, false, ret)) {
         (void)sm_kv_find(sm, op->key, &old);
         ret->modify_index = old.modify_index;
     } else if (takes) {

@@ -1,5 +1,6 @@
 /* command_put.c -- sets a key. A put with a TTL has its own command type.
  *
+ *     2 u16 options; bit 0: has_cas; bit 1, from feature level 15: is_hotfix
  *     4 u32 key_size    12 u64 flags              28 [u64 ttl_ms]: KV_PUT_TTL only
  *     8 u32 value_size  20 u64 cas; 0 if unused      key, value */
 #include <string.h>
@@ -9,9 +10,10 @@
 #include "statemachine/command_kind.h"
 #include "statemachine/growth.h"
 #include "statemachine/key_visitor.h"
+#include "statemachine/quota_check.h"
 #include "statemachine/sm_internal.h"
 
-enum { FIXED_SIZE = 28, TTL_SIZE = 8 };
+enum { FIXED_SIZE = 28, TTL_SIZE = 8, OPTION_IS_HOTFIX = 2 };
 
 _Static_assert(FIXED_SIZE + TTL_SIZE + RK_KEY_SIZE_MAX + RK_VALUE_SIZE_MAX <= RK_COMMAND_SIZE_MAX,
                "the largest put is a legal command");
@@ -25,7 +27,9 @@ static void encode(const struct sm_command *command, struct rk_buf *buf)
     RK_ASSERT(put->key.size > 0 && put->key.size <= RK_KEY_SIZE_MAX);
     RK_ASSERT(put->value.size <= RK_VALUE_SIZE_MAX);
     RK_ASSERT((put->ttl_ms > 0) == has_ttl && put->ttl_ms <= SM_KEY_TTL_MS_MAX);
-    sm_command_head(fixed, command->type, put->has_cas ? SM_OPTION_HAS_CAS : 0);
+    sm_command_head(fixed, command->type,
+                    (put->has_cas ? SM_OPTION_HAS_CAS : 0) |
+                        (put->is_hotfix ? OPTION_IS_HOTFIX : 0));
     rk_le_put_u32(&fixed[4], put->key.size);
     rk_le_put_u32(&fixed[8], put->value.size);
     rk_le_put_u64(&fixed[12], put->flags);
@@ -59,6 +63,7 @@ static enum rk_status decode(struct rk_bytes bytes, struct sm_command *ret)
         .value = sm_command_part(bytes, key_at + key_size, value_size),
         .flags = rk_le_u64(&bytes.data[12]),
         .has_cas = has_cas,
+        .is_hotfix = (bytes.data[2] & OPTION_IS_HOTFIX) != 0,
         .cas = cas,
         .ttl_ms = ttl_ms,
     };
@@ -112,10 +117,25 @@ void sm_kv_apply_put(struct sm *sm, const struct sm_place *place, const struct s
     }
 }
 
+/* A put whose check-and-set fails is reported as a conflict, whatever its size. */
+static bool fits_quotas(const struct sm *sm, const struct sm_command_put *put,
+                        struct sm_result *ret)
+{
+    const struct sm_kv_op op = {.verb = SM_KV_SET, .key = put->key, .value = put->value};
+    struct omap_entry old = {.modify_index = 0};
+
+    if (put->has_cas) {
+        (void)sm_kv_find(sm, put->key, &old);
+    }
+    return !cas_holds(put, &old) || sm_quotas_admit(sm, &op, put->is_hotfix, ret);
+}
+
 static void apply(struct sm *sm, const struct sm_place *place, const struct sm_command *command,
                   struct sm_result *ret)
 {
-    sm_kv_apply_put(sm, place, &command->put, ret);
+    if (!sm->registry.has_quotas || fits_quotas(sm, &command->put, ret)) {
+        sm_kv_apply_put(sm, place, &command->put, ret);
+    }
 }
 
 static void show(const struct sm_command *command, struct rk_json *json)
@@ -127,6 +147,9 @@ static void show(const struct sm_command *command, struct rk_json *json)
     rk_json_member_u64(json, "flags", put->flags);
     if (put->has_cas) {
         rk_json_member_u64(json, "cas", put->cas);
+    }
+    if (put->is_hotfix) {
+        rk_json_member_bool(json, "hotfix", true);
     }
     if (put->ttl_ms > 0) {
         rk_json_member_u64(json, "ttl_ms", put->ttl_ms);
@@ -153,11 +176,12 @@ static bool visit_keys(const struct sm_key_visitor *visitor, const struct sm_com
     return sm_visit_value(visitor, command->put.key, command->put.value);
 }
 
-#define PUT                                                                                       \
-    {                                                                                             \
-        .name = "put", .options = SM_OPTION_HAS_CAS, .may_be_once = true, .cause = SM_CAUSE_PUT,  \
-        .encode = encode, .decode = decode, .apply = apply, .show = show, .keys = SM_KEYS_STORED, \
-        .authorize = authorize, .audit = audit, .measure = measure, .visit_keys = visit_keys      \
+#define PUT                                                                                      \
+    {                                                                                            \
+        .name = "put", .options = SM_OPTION_HAS_CAS | OPTION_IS_HOTFIX, .may_be_once = true,     \
+        .cause = SM_CAUSE_PUT, .encode = encode, .decode = decode, .apply = apply, .show = show, \
+        .keys = SM_KEYS_STORED, .authorize = authorize, .audit = audit, .measure = measure,      \
+        .visit_keys = visit_keys                                                                 \
     }
 const struct sm_command_kind sm_kind_kv_put = PUT;
 const struct sm_command_kind sm_kind_kv_put_ttl = PUT;

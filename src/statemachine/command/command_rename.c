@@ -7,6 +7,7 @@
 #include "statemachine/command_kind.h"
 #include "statemachine/growth.h"
 #include "statemachine/key_visitor.h"
+#include "statemachine/quota_check.h"
 #include "statemachine/sm_internal.h"
 
 enum { FIXED_SIZE = 20 };
@@ -80,6 +81,18 @@ static void ttl_follow(struct sm *sm, raft_index index, const struct sm_command_
     }
 }
 
+static bool fits_quotas(const struct sm *sm, const struct sm_command_rename *rename,
+                        struct rk_bytes value, struct sm_result *ret)
+{
+    struct sm_quota_check quotas;
+
+    sm_quota_check_begin(&quotas, sm);
+    sm_quota_check_op(&quotas, &(struct sm_kv_op){.verb = SM_KV_DELETE, .key = rename->key});
+    sm_quota_check_op(
+        &quotas, &(struct sm_kv_op){.verb = SM_KV_SET, .key = rename->new_key, .value = value});
+    return sm_quota_check_end(&quotas, false, ret);
+}
+
 static void apply(struct sm *sm, const struct sm_place *place, const struct sm_command *command,
                   struct sm_result *ret)
 {
@@ -89,7 +102,8 @@ static void apply(struct sm *sm, const struct sm_place *place, const struct sm_c
     (void)sm_kv_find(sm, rename->key, &old);
     ret->modify_index = old.modify_index;
     ret->reason = check(sm, rename, &old);
-    if (ret->reason != SM_DONE) {
+    if (ret->reason != SM_DONE ||
+        (sm->registry.has_quotas && !fits_quotas(sm, rename, old.value, ret))) {
         return;
     }
     sm_versions_record(sm, &(struct omap_entry){.key = rename->new_key},

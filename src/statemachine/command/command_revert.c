@@ -18,6 +18,7 @@
 #include "statemachine/command_kind.h"
 #include "statemachine/growth.h"
 #include "statemachine/key_visitor.h"
+#include "statemachine/quota_check.h"
 #include "statemachine/sm_internal.h"
 #include "statemachine/versions/revert.h"
 
@@ -289,7 +290,7 @@ static void apply(struct sm *sm, const struct sm_place *place, const struct sm_c
         ret->reason = SM_RESULT_TOO_LARGE;
     } else if (plan.is_conflict) {
         ret->reason = SM_STALE_INDEX;
-    } else {
+    } else if (sm_quotas_admit_revert(sm, sm->revert->changes, outcome.changes_count, ret)) {
         sm->revert->count = outcome.changes_count;
         if (plan.has_more) {
             outcome.continue_after = plan.last_key;

@@ -13,6 +13,7 @@
 #include "statemachine/growth.h"
 #include "statemachine/key_visitor.h"
 #include "statemachine/once.h"
+#include "statemachine/quota_check.h"
 
 enum { FIXED_SIZE = 8 };
 
@@ -203,6 +204,18 @@ static void indexes_correct(const struct sm *sm, struct rk_buf *body)
     }
 }
 
+static bool fits_quotas(const struct sm *sm, struct rk_bytes ops, struct sm_result *ret)
+{
+    struct sm_quota_check check;
+    struct sm_kv_op op;
+
+    sm_quota_check_begin(&check, sm);
+    while (sm_kv_op_next(&ops, &op)) {
+        sm_quota_check_op(&check, &op);
+    }
+    return sm_quota_check_end(&check, false, ret);
+}
+
 static void apply(struct sm *sm, const struct sm_place *place, const struct sm_command *command,
                   struct sm_result *ret)
 {
@@ -215,6 +228,10 @@ static void apply(struct sm *sm, const struct sm_place *place, const struct sm_c
 
     if (!sm_txn_check(&root, sm, place, txn, holders, &ret->body)) {
         ret->reason = SM_ROLLED_BACK;
+        rk_heap_free(holders);
+        return;
+    }
+    if (sm->registry.has_quotas && !fits_quotas(sm, txn->ops, ret)) {
         rk_heap_free(holders);
         return;
     }

@@ -566,7 +566,7 @@ END_TEST
 START_TEST(unknown_option_is_corrupt)
 {
     encode_nth(_i);
-    buf.data[2] |= 2;
+    buf.data[2] |= buf.data[0] == SM_COMMAND_KV_PUT || buf.data[0] == SM_COMMAND_KV_PUT_TTL ? 4 : 2;
     check_refused(rk_buf_bytes(&buf));
 }
 END_TEST
