@@ -307,6 +307,38 @@ tests:
               runbook: docs/operations/storage-failures.md#state-size-limit
       - {eval_time: 60m, alertname: RaftKVStateNearLimit}
 
+  - name: RaftKVQuotaNearLimit
+    interval: 1m
+    input_series:
+      - series: raftkv_folder_bytes{job="raftkv",instance="a",prefix="large/"}
+        values: 799x9 800x19 799x30
+      - series: raftkv_folder_limit_bytes{job="raftkv",instance="a",prefix="large/"}
+        values: 1000x60
+      - series: raftkv_folder_bytes{job="raftkv",instance="b",prefix="large/"}
+        values: 799x9 800x19 799x30
+      - series: raftkv_folder_limit_bytes{job="raftkv",instance="b",prefix="large/"}
+        values: 1000x60
+      - series: raftkv_folder_keys{job="raftkv",instance="a",prefix="large/"}
+        values: 500x60
+      - series: raftkv_folder_keys{job="raftkv",instance="a",prefix="many/"}
+        values: 7x9 8x19 7x30
+      - series: raftkv_folder_limit_keys{job="raftkv",instance="a",prefix="many/"}
+        values: 10x60
+    alert_rule_test:
+      - {eval_time: 9m, alertname: RaftKVQuotaNearLimit}
+      - eval_time: 29m
+        alertname: RaftKVQuotaNearLimit
+        exp_alerts:
+          - exp_labels: {job: raftkv, prefix: large/, severity: warning}
+            exp_annotations:
+              summary: The folder large/ has reached 80% of its quota
+              runbook: docs/reference/quotas.md#monitoring
+          - exp_labels: {job: raftkv, prefix: many/, severity: warning}
+            exp_annotations:
+              summary: The folder many/ has reached 80% of its quota
+              runbook: docs/reference/quotas.md#monitoring
+      - {eval_time: 60m, alertname: RaftKVQuotaNearLimit}
+
   - name: RaftKVSlowDisk
     interval: 1m
     input_series:

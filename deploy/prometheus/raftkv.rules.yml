@@ -138,6 +138,17 @@ groups:
           summary: "The data stored on {{ $labels.instance }} has reached 80% of max-state-size"
           runbook: docs/operations/storage-failures.md#state-size-limit
 
+      # Every member reports the same folders, so the alert has no instance.
+      - alert: RaftKVQuotaNearLimit
+        expr: |
+          max without (instance, pod, node) (raftkv_folder_bytes / raftkv_folder_limit_bytes) >= 0.8
+          or max without (instance, pod, node) (raftkv_folder_keys / raftkv_folder_limit_keys) >= 0.8
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The folder {{ $labels.prefix }} has reached 80% of its quota"
+          runbook: docs/reference/quotas.md#monitoring
+
       - alert: RaftKVSlowDisk
         expr: |
           rate(raftkv_stage_duration_seconds_sum{stage="disk_sync"}[5m])

@@ -14,6 +14,7 @@
 #include "api/input.h"
 #include "api/methods.h"
 #include "api/paging.h"
+#include "api/quota_refusal.h"
 #include "api/read_options.h"
 #include "api/request.h"
 #include "api/router.h"
@@ -436,6 +437,10 @@ static bool common_fault(const struct sm_result *result, struct http_response *r
             error_code_of_text(403, rk_buf_bytes(&result->body)) == ERROR_TOKEN_NOT_FOUND;
         answer_error(response, 403, is_gone ? ERROR_TOKEN_NOT_FOUND : ERROR_PERMISSION_DENIED, "");
         rk_buf_append(&response->body, result->body.data, result->body.size);
+        return true;
+    }
+    if (result->reason == SM_QUOTA_EXCEEDED) {
+        quota_refusal_respond(result, response);
         return true;
     }
     if (result->reason == SM_TOKEN_REUSED) {

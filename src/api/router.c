@@ -42,6 +42,8 @@ static const struct api_route *const tables[] = {
     acl_read_routes,
     health_routes,
     inventory_routes,
+    du_routes,
+    quota_routes,
     history_routes,
     revert_routes,
     app_control_routes,

@@ -88,6 +88,28 @@ static void walk_services(struct walk *walk)
     }
 }
 
+static void walk_quotas(struct walk *walk)
+{
+    static const char *const rows[QUOTA_METRICS_COUNT][2] = {
+        [METRIC_FOLDER_BYTES] = {"raftkv_folder_bytes", "Size of each folder that has a quota."},
+        [METRIC_FOLDER_LIMIT_BYTES] = {"raftkv_folder_limit_bytes",
+                                       "The size that the folder's quota allows."},
+        [METRIC_FOLDER_KEYS] = {"raftkv_folder_keys",
+                                "Number of keys in each folder that has a quota."},
+        [METRIC_FOLDER_LIMIT_KEYS] = {"raftkv_folder_limit_keys",
+                                      "The number of keys that the folder's quota allows."},
+    };
+
+    for (uint32_t i = 0; i < QUOTA_METRICS_COUNT; i++) {
+        begin(walk, (struct metrics_family){rows[i][0], METRICS_GAUGE, METRICS_WHOLE, rows[i][1]});
+        for (uint32_t j = 0; j < walk->reading->quotas_count; j++) {
+            const struct metrics_quota *quota = &walk->reading->quotas[j];
+            add(walk, (struct metrics_series){.labels = {{"prefix", quota->prefix}},
+                                              .value = quota->values[i]});
+        }
+    }
+}
+
 static void walk_peers(struct walk *walk)
 {
     for (uint32_t i = 0; i < PEER_METRICS_COUNT; i++) {
@@ -176,6 +198,7 @@ void metrics_walk(const struct metrics_reading *reading, const struct metrics_fo
     walk_values(&walk);
     walk_apps(&walk);
     walk_services(&walk);
+    walk_quotas(&walk);
     walk_peers(&walk);
     walk_answers(&walk);
     walk_threads(&walk);

@@ -111,6 +111,20 @@ struct metrics_peer {
     uint64_t values[PEER_METRICS_COUNT];
 };
 
+enum quota_metric {
+    METRIC_FOLDER_BYTES,
+    METRIC_FOLDER_LIMIT_BYTES,
+    METRIC_FOLDER_KEYS,
+    METRIC_FOLDER_LIMIT_KEYS,
+    QUOTA_METRICS_COUNT,
+};
+enum { METRICS_QUOTAS_MAX = 256, METRICS_PREFIX_SIZE = 129 };
+
+struct metrics_quota {
+    char prefix[METRICS_PREFIX_SIZE];
+    uint64_t values[QUOTA_METRICS_COUNT];
+};
+
 struct metrics_answers {
     const char *method;
     const char *route;
@@ -125,6 +139,8 @@ struct metrics_reading {
     uint64_t values[METRICS_COUNT];
     struct rk_app_alerts app_alerts;
     struct rk_services services;
+    uint32_t quotas_count;
+    struct metrics_quota quotas[METRICS_QUOTAS_MAX];
     uint32_t peers_count;
     struct metrics_peer peers[RAFT_MEMBERS_MAX];
     uint32_t answers_count;

@@ -1,6 +1,7 @@
 #include "server/scraping.h"
 
 #include "api/access.h"
+#include "api/kv/api_quota.h"
 #include "api/router.h"
 #include "base/clock.h"
 #include "base/heap.h"
@@ -196,10 +197,40 @@ static void read_root(const struct sm_root *root, uint64_t *values)
     values[METRIC_APP_FREEZES_OVERDUE] = overdue_freezes_count(root);
 }
 
-static void read_state(struct scraping *scraping, uint64_t *values)
+_Static_assert((int)METRICS_QUOTAS_MAX == SM_QUOTAS_MAX &&
+                   (int)METRICS_PREFIX_SIZE > QUOTA_PREFIX_SIZE_MAX,
+               "a reading has room for every quota");
+
+static void read_quotas(const struct sm_root *root, const struct api_access *access,
+                        struct metrics_reading *reading)
 {
+    struct sm_quota quota = {.max_size = 0};
+
+    while (reading->quotas_count < METRICS_QUOTAS_MAX &&
+           sm_quota_next(root->registry.rows, &quota)) {
+        if (api_quota_shows_use(access, quota.prefix)) {
+            const struct omap_total total = omap_prefix_total(root->kv, quota.prefix);
+            struct metrics_quota *it = &reading->quotas[reading->quotas_count++];
+            rk_bytes_copy(it->prefix, quota.prefix);
+            it->values[METRIC_FOLDER_BYTES] = total.size;
+            it->values[METRIC_FOLDER_KEYS] = total.count;
+            it->values[METRIC_FOLDER_LIMIT_BYTES] =
+                quota.max_size > 0 ? quota.max_size : METRIC_ABSENT;
+            it->values[METRIC_FOLDER_LIMIT_KEYS] =
+                quota.max_keys > 0 ? quota.max_keys : METRIC_ABSENT;
+        }
+    }
+}
+
+static void read_state(struct scraping *scraping, const struct api_access *access,
+                       struct metrics_reading *reading)
+{
+    uint64_t *values = reading->values;
+
     (void)pthread_mutex_lock(&scraping->slot_lock);
-    read_root(root_acquire(scraping->with.board, scraping->with.slot), values);
+    const struct sm_root *root = root_acquire(scraping->with.board, scraping->with.slot);
+    read_root(root, values);
+    read_quotas(root, access, reading);
     root_release(scraping->with.board, scraping->with.slot);
     (void)pthread_mutex_unlock(&scraping->slot_lock);
     values[METRIC_STATE_BYTES] = node_state_bytes(scraping->with.node);
@@ -275,7 +306,7 @@ static struct scrape *scrape_new(struct scraping *scraping, const struct api_acc
     read_names(meters, access, reading);
     rk_meters_unlock(meters);
     read_meters(meters, &scrape->answers, reading);
-    read_state(scraping, reading->values);
+    read_state(scraping, access, reading);
     read_server(scraping, reading->values);
     metrics_read_process(reading->values);
     return scrape;

@@ -22,7 +22,7 @@ FIXED = {"GET /v1/history/config": "operator:read", "PUT /v1/history/config": "o
          "GET /v1/status/(clients|findings|log|settings)": "operator:read",
          r"(?!GET)\w+ /v1/(operator|cluster)/.*": "operator:write", "PUT /v1/agent/reload": "agent:write",
          "PUT /v1/agent/reencrypt": "operator:write",
-         r"(PUT|DELETE) /v1/schema/": "operator:write", "GET /v1/app.*": "app:read",
+         r"(PUT|DELETE) /v1/(schema|quota)/": "operator:write", "GET /v1/app.*": "app:read",
          "GET /v1/secret-prefix/": "acl:read", "(PUT|DELETE) /v1/secret-prefix/": "acl:write",
          "PUT /v1/apps/(report|heartbeat)/": "service:write", "POST /v1/apps/preview": "app:read",
          r"(?!GET)\w+ /v1/apps/(?!report|heartbeat|preview).*": "app:write"}
@@ -40,6 +40,7 @@ BODIES = {
     "apps/preview": {"Apps": ["the-app"], "Changes": []},
     "apps/report/": {"Instance": "web"},
     "history/config": {"Enabled": True},
+    "quota/": {"MaxKeys": 1000},
     "txn": [{"KV": {"Verb": "set", "Key": "the-key"}}],
     "agent/service/register": {**SERVICE, "Name": "web"},
     "agent/check/register": CHECK,

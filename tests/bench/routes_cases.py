@@ -71,7 +71,7 @@ def keys() -> Iterator[Case]:
                     "kv/busy?history", "kv/busy?history&limit=5", "kv/many/1/1?at=$first",
                     "kv/many/?history&recurse&limit=10", "kv/many/?recurse&at=$first&limit=10",
                     "kv/?keys&separator=/", "history/config", "locks", "schemas", "schema/few/",
-                    "secret-prefixes", "locks?unheld")
+                    "secret-prefixes", "locks?unheld", "du/", "quota")
     for tree in "few/", "many/":
         yield from gets(f"kv/{tree}?recurse", f"kv/{tree}?keys", f"kv/{tree}?recurse&at=$first",
                         f"kv/{tree}?history&recurse", f"history/revert/{tree}?recurse&to=$first")
@@ -102,6 +102,8 @@ def keys() -> Iterator[Case]:
     yield Case("PUT secret-prefix/brief/",
                before=[step("PUT secret-prefix/brief/"), step("DELETE secret-prefix/brief/")])
     yield Case("DELETE secret-prefix/brief/", before=[step("PUT secret-prefix/brief/")])
+    yield Case("PUT quota/brief/", {"MaxKeys": 10})
+    yield Case("DELETE quota/brief/", before=[step("PUT quota/brief/", {"MaxKeys": 10})])
 
 
 def sessions() -> Iterator[Case]:

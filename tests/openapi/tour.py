@@ -68,6 +68,14 @@ class Tour:
         self.send("DELETE", "secret-prefix/vault/")
         self.send("DELETE", "secret-prefix/vault/", status=404)
 
+    def quotas(self) -> None:
+        self.send("PUT", "quota/small/", {"MaxSize": 1000, "MaxKeys": 1})
+        self.send("PUT", "kv/small/a/1", "1")
+        self.send("PUT", "kv/small/a/2", "2", 413)
+        self.get("quota", "du/", "du/small/?limit=1")
+        self.send("DELETE", "quota/small/")
+        self.send("DELETE", "quota/small/", status=404)
+
     def history(self):
         self.send("PUT", "history/config", {"Enabled": True, "Exclude": ["secrets/"]})
         self.send("PUT", "kv/old/a", "1")
@@ -239,6 +247,7 @@ class Tour:
         """`paths` is that section of openapi.yaml."""
         self.unknown_token(paths)
         for step in (self.settings, self.schemas, self.history, self.apps, self.rollouts, self.locks,
-                     self.catalog, self.logins, self.single_sign_on, self.secrets, self.restores, self.status,
+                     self.catalog, self.logins, self.single_sign_on, self.secrets, self.quotas,
+                     self.restores, self.status,
                      self.members):
             step()

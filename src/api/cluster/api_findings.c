@@ -6,6 +6,7 @@
 #include "api/catalog/kept_maintenance.h"
 #include "api/cluster/api_members.h"
 #include "api/cluster/idempotency_finding.h"
+#include "api/cluster/quota_finding.h"
 #include "api/findings/rules.h"
 #include "api/kv/session_share.h"
 #include "api/router.h"
@@ -128,6 +129,7 @@ static void respond(struct api_call *call, const struct node_view *node, bool is
         idempotency_finding_check(call->root, findings);
         session_share_check(call->root, findings);
         policies_check(call->root, findings);
+        quota_finding_check(call->root, findings);
         kept_maintenance_check(call, findings);
         rk_json_member_u64(&json, "time_ms", rk_wall_ms());
         rk_json_member_u64(&json, "uptime_ms",

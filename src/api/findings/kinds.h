@@ -107,7 +107,8 @@
     X(REMOVALS_SUSPENDED, "removals-suspended", NOTICE, CLUSTER, "Automatic deregistration is suspended", \
       "Repair the network. If those instances are gone for good, deregister them with `raftkv service deregister`.") \
     X(OLD_LEVEL, "old-feature-level", NOTICE, CLUSTER, "The features that are new in this release are off", \
-      "The level rises once every member responds and runs this release without feature-level-max.")
+      "The level rises once every member responds and runs this release without feature-level-max.") \
+    X(QUOTA_FILLING, "quota-filling", WARNING, CLUSTER, "A folder has used most of its quota", "")
 /* clang-format on */
 
 #endif

@@ -115,7 +115,8 @@ static void check_state_size(const struct node_view *node, struct findings *find
                    "it takes %s, and the limit of %s is %s", rk_size_text(size, sizes[0]),
                    node->state_limit_member[0] != '\0' ? node->state_limit_member : node->node_name,
                    rk_size_text(node->state_limit, sizes[1]));
-    FINDING_SET(finding.quorum_remedy, "Or delete keys or services.");
+    FINDING_SET(finding.quorum_remedy,
+                "Or delete keys or services. `raftkv kv du` lists the folders by size.");
     findings_add(findings, finding);
 }
 

@@ -7,6 +7,7 @@
 #include "api/answer.h"
 #include "api/conditions.h"
 #include "api/key_format.h"
+#include "api/kv/api_quota.h"
 #include "api/kv/history_log.h"
 #include "api/kv/history_point.h"
 #include "api/kv/kv_derived.h"
@@ -229,6 +230,7 @@ static enum api_action put_begin(struct api_call *call, const struct node_view *
         .value = call->request->body,
         .flags = given->flags,
         .has_cas = (given->given & PARAMETER(cas)) != 0,
+        .is_hotfix = api_quota_is_hotfix(call),
         .cas = given->cas,
         /* Of a part of a millisecond a whole one is made: a key may end late, not early. */
         .ttl_ms = ((uint64_t)given->ttl_ns + NS_PER_MS - 1) / NS_PER_MS,

@@ -6,6 +6,7 @@
 #include "api/conditions.h"
 #include "api/idempotency_key.h"
 #include "api/key_format.h"
+#include "api/kv/api_quota.h"
 #include "api/kv/kv_etag.h"
 #include "api/propose.h"
 #include "api/schema/validator.h"
@@ -171,6 +172,7 @@ static enum api_action patched_propose(struct api_call *call, const struct node_
                 .value = value,
                 .flags = entry->flags,
                 .has_cas = true,
+                .is_hotfix = api_quota_is_hotfix(call),
                 .cas = entry->modify_index,
                 .ttl_ms = entry->ttl_ms},
     };

@@ -37,6 +37,7 @@
     X(ERROR_MEMBER_NAME_IN_USE, "member-name-in-use", 0)             \
     X(ERROR_MEMBER_STILL_RUNNING, "member-still-running", 0)         \
     X(ERROR_TRANSACTION_TOO_LARGE, "transaction-too-large", 0)       \
+    X(ERROR_QUOTA_EXCEEDED, "quota-exceeded", 0)                     \
     X(ERROR_BREAKS_APP, "breaks-app", 0)                             \
     X(ERROR_EXPOSES_SECRET, "exposes-secret", 0)                     \
     X(ERROR_IRREVERSIBLE_DELETE, "irreversible-delete", 0)           \

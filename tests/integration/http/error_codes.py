@@ -105,6 +105,8 @@ def test_invalid_requests():
         expect(node, 413, "too-large", "PUT", "/v1/kv/a", None, {"Content-Length": str(1 << 30)})
         expect(node, 413, "transaction-too-large", "PUT", "/v1/txn",
                [{"KV": {"Verb": "get", "Key": "a"}}] * 5000)
+        must(node, "PUT", "/v1/quota/small/", {"MaxSize": 1})
+        expect(node, 413, "quota-exceeded", "PUT", "/v1/kv/small/a", "")
         expect(node, 422, "unprocessable", "PUT", "/v1/kv/typed/a", "[]")
 
 
