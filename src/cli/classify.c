@@ -24,6 +24,12 @@ enum error_code classify_error(const struct client_response *response)
 }
 
 /* The text is part of Consul's API. */
+bool classify_is_too_large(const struct client_response *response)
+{
+    return response->status == HTTP_STATUS_CONTENT_TOO_LARGE &&
+           classify_error(response) != ERROR_QUOTA_EXCEEDED;
+}
+
 bool classify_is_stale_index(const char *what)
 {
     return strstr(what, "index is stale") != NULL;

@@ -11,6 +11,9 @@
  * missing or unknown, the code is derived from the status and the text. */
 enum error_code classify_error(const struct client_response *response);
 
+/* Whether the request was refused for its own size, so that smaller ones may succeed. An exceeded quota has the same status. */
+bool classify_is_too_large(const struct client_response *response);
+
 /* Whether `what`, the error of one operation of a transaction, reports a failed check-and-set. */
 bool classify_is_stale_index(const char *what);
 

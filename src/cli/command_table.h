@@ -273,6 +273,9 @@
       ARGS_LIST(ARGS_AT, ARGS_STALE, ARGS_CONSISTENT, ARGS_LIMIT, ARGS_START_AFTER), cmd_kv_list,  \
       "[PREFIX] [--at POINT] [--limit N] [--start-after KEY] [--stale | --consistent]",            \
       "List the keys that start with PREFIX, one per line.")                                       \
+    X("kv", "du", 0, 1, ARGS_LIST(ARGS_LIMIT, ARGS_STALE), cmd_kv_du,                              \
+      "[PREFIX] [--limit N] [--stale]",                                                            \
+      "List the subfolders of a folder by size, with their numbers of keys.")                      \
     X("kv", "log", 0, 1, ARGS_LIST(ARGS_RECURSE, ARGS_LIMIT, ARGS_SINCE, ARGS_SHOW_SECRETS),       \
       cmd_kv_log, "KEY [--recurse] [--since POINT] [--limit N] [--show-secrets]",                  \
       "Show who changed a key or folder, when and why, newest first.")                             \
@@ -387,6 +390,13 @@
       "[--local-checks [--check-targets LIST]] [--dry-run]",                                       \
       "Serve the API on this machine, with failover between nodes and lookups that outlast an "    \
       "outage.")                                                                                   \
+    X("quota", "delete", 1, 1, NO_FLAGS, cmd_quota_delete, "PREFIX",                               \
+      "Remove the quota of a folder. No key is deleted.")                                          \
+    X("quota", "list", 0, 0, ARGS_LIST(ARGS_STALE), cmd_quota_list, "[--stale]",                   \
+      "List the quotas, and how much of each is used.")                                            \
+    X("quota", "set", 1, 1, ARGS_LIST(ARGS_MAX_SIZE, ARGS_MAX_KEYS), cmd_quota_set,                \
+      "PREFIX [--max-size SIZE] [--max-keys N]",                                                   \
+      "Limit the size of a folder, its number of keys, or both.")                                  \
     X("recover", NULL, 0, 0,                                                                       \
       ARGS_LIST(ARGS_ENCRYPTION_KEY_FILE, ARGS_DATA_DIR, ARGS_CLUSTER_ID, ARGS_FROM_SNAPSHOT,      \
                 ARGS_NODE, ARGS_INITIAL_CLUSTER, ARGS_OFFLINE),                                    \

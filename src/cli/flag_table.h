@@ -301,6 +301,8 @@
                    "With `--service`, let the machine's proxy run its health checks.")))           \
     VALUE(LIMIT, "limit", "N", NUMBER, limit, NULL,                                                \
           USES(IN("kv list", "List at most N keys."),                                              \
+               IN("kv du", "List the N largest subfolders. N is at most 10000.",                   \
+                  .default_value = "100", .minimum = "1"),                                         \
                IN("kv log", "List at most N versions, or all if N is 0.", .default_value = "100"), \
                IN("lock", "Let up to N commands hold NAME at once. N is at most 1000.",            \
                   .default_value = "1", .minimum = "1")))                                          \
@@ -311,8 +313,12 @@
     VALUE(MAX_FAILURES, "max-failures", "N", NAME, max_failures,                                   \
           "Number or percentage of the chosen instances that may fail after the first step "       \
           "(default: 5%).")                                                                        \
+    VALUE(MAX_KEYS, "max-keys", "N", NUMBER, max_keys,                                             \
+          "Number of keys that the folder may have. With 0, there is no limit.")                   \
     VALUE(MAX_SIZE, "max-size", "SIZE", SIZE, max_size,                                            \
-          "Memory that the history may use, such as 64MiB.")                                       \
+          "Memory that the history may use, such as 64MiB.",                                       \
+          USES(IN("quota set",                                                                     \
+                  "Size that the folder may have, such as 50MiB. With 0, there is no limit.")))    \
     VALUE(MAX_TOKEN_TTL, "max-token-ttl", "TIME", UTF8, max_token_ttl,                             \
           "Lifetime of the tokens that logins create, such as 1h. With 0, the default, they do "   \
           "not expire.")                                                                           \

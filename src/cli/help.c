@@ -12,7 +12,7 @@ static const char overview[] =
           "  app                         Merge, roll out and run a service's settings\n"
           "  env                         Run a program with keys as its environment\n"
           "  history                     Configure the history of keys\n"
-          "  schema                      Validate values against JSON Schemas\n"
+          "  schema, quota               Validate values, and limit the size of folders\n"
           "  lock, locks, session        Run a program under a lock, and see who holds it\n"
           "  service, proxy              Register, find and watch services\n"
           "  status, top, stages         Monitor the cluster\n"

@@ -5,6 +5,7 @@
 #include "cli/call.h"
 #include "cli/cluster/doctor_bundle.h"
 #include "cli/cluster/doctor_site.h"
+#include "cli/cluster/largest_folders.h"
 #include "cli/cluster/overview.h"
 #include "cli/output.h"
 
@@ -208,6 +209,7 @@ enum cli_exit cmd_doctor(struct cli *cli, const struct args *args)
     survey_begin_regardless(cli, &survey);
     (void)overview_take(&survey, client_no_interrupts, &overview);
     policies_check(cli, &survey, &overview.findings);
+    largest_folders_name(cli, &survey, &overview.findings);
     doctor_site_check(args, &survey, overview.has_quorum, &overview.findings);
     overview_sort(&overview);
     remedies_settle(&overview.findings, overview.has_quorum);

@@ -1,7 +1,7 @@
 /* raftkv kv revert: shows the plan of a rollback, asks for confirmation, and applies it. */
 #include <string.h>
 
-#include "base/net/http_status.h"
+#include "cli/classify.h"
 #include "cli/confirm.h"
 #include "cli/history/batch_series.h"
 #include "cli/history/cmd_kv_diff.h"
@@ -262,7 +262,7 @@ static bool plan_apply(struct revert *revert)
         revert->progress.index = reply_take_number(call->http.json, "Index");
         return true;
     }
-    const bool is_too_large = call->http.response.status == HTTP_STATUS_CONTENT_TOO_LARGE;
+    const bool is_too_large = classify_is_too_large(&call->http.response);
     if (is_too_large && allows_batches(revert)) {
         return revert_batches_apply(call, revert->args, &revert->preview, &revert->progress);
     }

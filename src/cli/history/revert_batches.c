@@ -1,4 +1,5 @@
 #include "cli/history/revert_batches.h"
+#include "cli/classify.h"
 
 #include "base/clock.h"
 #include "base/min.h"
@@ -175,8 +176,7 @@ static size_t body_make(const struct batches *batches, const json_t *restores, s
 /* Halves the batch size after a 413, which means that the batch takes too much work to validate or apply. */
 static bool batch_shrink(struct batches *batches, uint64_t rejected_count)
 {
-    if (batches->call->http.response.status != HTTP_STATUS_CONTENT_TOO_LARGE ||
-        rejected_count < 2) {
+    if (!classify_is_too_large(&batches->call->http.response) || rejected_count < 2) {
         return false;
     }
     batches->size = rejected_count / 2;

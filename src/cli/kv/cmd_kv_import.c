@@ -4,6 +4,7 @@
 #include "base/text/json_usage.h"
 #include "base/text/parse.h"
 #include "cli/call.h"
+#include "cli/classify.h"
 #include "cli/input.h"
 #include "cli/kv/dry_run.h"
 #include "cli/kv/import_undo.h"
@@ -148,7 +149,7 @@ static bool values_are_valid(struct importing *importing, struct rk_bytes docume
 /* A transaction is also rolled back if its response, which repeats the keys, could be too large. */
 static bool may_be_too_large(const struct kv_batch *batch, const struct client_response *response)
 {
-    return response->status == HTTP_STATUS_CONTENT_TOO_LARGE ||
+    return classify_is_too_large(response) ||
            (response->status == HTTP_STATUS_CONFLICT && batch->size > RK_COMMAND_SIZE_MAX / 2);
 }
 

@@ -1,4 +1,5 @@
 #include "cli/migrate/key_sync.h"
+#include "cli/classify.h"
 
 #include "base/limits.h"
 #include "base/net/http_status.h"
@@ -154,7 +155,7 @@ static bool batch_send(struct pass *pass)
         pass->report->counts[ITEM_KEY][OUTCOME_COPIED] +=
             batch->ops_count - pass->batch_deletions_count;
         pass->report->counts[ITEM_KEY][OUTCOME_DELETED] += pass->batch_deletions_count;
-    } else if (status == HTTP_STATUS_CONTENT_TOO_LARGE && batch->ops_count > 1) {
+    } else if (classify_is_too_large(&target->response) && batch->ops_count > 1) {
         batch->ops_max = batch->ops_count / 2; /* the target's max-txn-ops may be lower */
         pass->is_batch_limit_lowered = true;
     }
