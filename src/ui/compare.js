@@ -1,5 +1,5 @@
 // Compares two folders, and copies the selected keys in one transaction. The comparison is not live, so that a copy writes what was shown.
-import { hasStatus, isPartial, messageOf, read, readJson, send } from './api.js';
+import { hasCode, hasStatus, isPartial, messageOf, read, readJson, send } from './api.js';
 import { confirmBreak, explain, openDialog, toast } from './dialog.js';
 import { diffView, entrySide } from './diff_view.js';
 import { button, div, fill, h, heading, labelled, notice, span, state } from './dom.js';
@@ -71,7 +71,7 @@ async function apply(chosen, message) {
   const body = JSON.stringify(operations).replace(/,"Flags":"(\d+)"/g, ',"Flags":$1');
   await confirmBreak((query) => send('PUT', `txn${query && `?${query}`}`, body, message)).catch((error) => {
     throw hasStatus(error, 409) ? new Error('Nothing was copied: a target key has changed since the comparison. Compare again.')
-      : hasStatus(error, 413) ? new Error(`${TOO_LARGE} (${error.message})`) : error;
+      : hasStatus(error, 413) && !hasCode(error, 'quota-exceeded') ? new Error(`${TOO_LARGE} (${error.message})`) : error;
   });
 }
 

@@ -8,6 +8,13 @@ export const number = (value) => String(value).replace(/\B(?=(\d{3})+$)/g, ',');
 /** @param {number} value @param {string} one */
 export const count = (value, one, many = `${one}s`) => `${number(value)} ${value === 1 ? one : many}`;
 
+/** @param {number} bytes */
+export function byteSize(bytes) {
+  const units = ['KiB', 'MiB', 'GiB', 'TiB', 'PiB'];
+  const power = Math.floor(Math.log2(Math.max(bytes, 1024)) / 10);
+  return `${(bytes / 1024 ** power).toFixed(1)} ${units[power - 1]}`;
+}
+
 export const timeNow = () => new Date().toTimeString().slice(0, 8);
 
 /**

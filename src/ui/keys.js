@@ -6,7 +6,7 @@ import { Editor } from './editor.js';
 import { count, visible } from './format.js';
 import { listFolder, pathOf, readPreviews, search } from './kv.js';
 import { Table } from './table.js';
-import { folderLink, keyLink, linkTo, parameter, searchBox } from './url.js';
+import { folderCrumbs, folderLink, keyLink, linkTo, parameter, searchBox } from './url.js';
 
 /** @param {{name: string, folder: string, query: string, isOpen: boolean, value?: string}} row */
 function cellsOf({ name, folder, query, isOpen, value }) {
@@ -14,13 +14,6 @@ function cellsOf({ name, folder, query, isOpen, value }) {
   return [h('a', { class: isFolder ? 'mono folder' : 'mono', 'aria-current': String(isOpen),
     href: isFolder ? folderLink(name) : keyLink(name, { in: folder, q: query }) },
   span('', visible(name.slice(folder.length)) || '(this folder)'), value && span('clip muted', visible(value)))];
-}
-
-/** @param {string} folder */
-function crumbsOf(folder) {
-  const parts = folder.split('/').slice(0, -1);
-  return [h('a', { href: folderLink('') }, 'All keys'), ...parts.flatMap((part, at) =>
-    [' / ', h('a', { href: folderLink(`${parts.slice(0, at + 1).join('/')}/`) }, visible(part))])];
 }
 
 export class Keys {
@@ -48,7 +41,9 @@ export class Keys {
     this.detail = div('detail');
     this.changes = h('a', { class: 'button' }, 'Recent changes');
     this.compare = h('a', { class: 'button' }, 'Compare');
-    this.element = div('', heading('Keys', this.crumbs, this.search, this.changes, this.compare, button('New key', () => this.create())),
+    this.sizes = h('a', { class: 'button' }, 'Sizes');
+    this.element = div('', heading('Keys', this.crumbs, this.search, this.changes, this.compare, this.sizes,
+      button('New key', () => this.create())),
       div('split', div('', this.table.element, div('buttons pager', this.note, this.previous, this.next), this.valuesNote), this.detail));
     signal.addEventListener('abort', () => this.load++);
   }
@@ -59,7 +54,8 @@ export class Keys {
     this.detail.replaceChildren(this.editor ? this.editor.element : div('blank', 'Choose a key to see and edit its value.'));
     this.changes.href = linkTo('changes', { prefix: folder });
     this.compare.href = linkTo('compare', { from: folder });
-    fill(this.crumbs, ...crumbsOf(folder));
+    this.sizes.href = linkTo('sizes', { in: folder });
+    fill(this.crumbs, ...folderCrumbs(folder, folderLink));
     if (folder !== this.folder || this.search.value !== this.query) {
       this.folder = folder;
       this.turn(['']);

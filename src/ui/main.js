@@ -19,6 +19,7 @@ import { Overview } from './overview.js';
 import { loadSecrets, secrets } from './secrets.js';
 import { Services } from './services.js';
 import { onKey } from './shortcuts.js';
+import { FolderSizes } from './sizes.js';
 import { displayed, fillSearchBoxes } from './url.js';
 import { Watch } from './watch.js';
 
@@ -29,7 +30,7 @@ const SECTIONS_WITH_VALUES = ['apps', 'keys', 'watch', 'changes', 'compare'];
 /** @type {Record<string, new (signal: AbortSignal) => View>} */
 const VIEWS = {
   overview: Overview, apps: Apps, services: Services, keys: Keys, locks: Locks, watch: Watch, changes: Changes, nodes: Nodes, access: Access,
-  compare: Compare,
+  compare: Compare, sizes: FolderSizes,
 };
 
 let shown = open(sectionName());
@@ -47,7 +48,7 @@ function open(name) {
   const errors = h('div', { class: 'errors', role: 'alert' });
   byId('main').replaceChildren(errors, view.element);
   for (const tab of byId('sections').querySelectorAll('a')) {
-    tab.setAttribute('aria-current', tab.hash === `#${name === 'compare' ? 'keys' : name}` ? 'page' : 'false');
+    tab.setAttribute('aria-current', tab.hash === `#${['compare', 'sizes'].includes(name) ? 'keys' : name}` ? 'page' : 'false');
   }
   return { name, life, view, errors, applied: -1, isBusy: false };
 }

@@ -1,5 +1,6 @@
 // View state in the URL fragment (`#section?name=value`), so that reloading, the Back button and shared links work.
 import { h } from './dom.js';
+import { visible } from './format.js';
 
 /** The fragment that the page displays. It differs from `location.hash` while the user confirms a navigation. */
 export const displayed = { fragment: location.hash };
@@ -55,3 +56,10 @@ export const keyLink = (key, more) => linkTo('keys', { in: key.slice(0, key.last
 
 /** @param {string} name of a key or a folder */
 export const pathLink = (name) => (name.endsWith('/') ? folderLink(name) : keyLink(name));
+
+/** A link for the folder and for each one above it. @param {string} folder @param {(folder: string) => string} linkOf */
+export function folderCrumbs(folder, linkOf) {
+  const parts = folder.split('/').slice(0, -1);
+  return [h('a', { href: linkOf('') }, 'All keys'), ...parts.flatMap((part, at) =>
+    [' / ', h('a', { href: linkOf(`${parts.slice(0, at + 1).join('/')}/`) }, visible(part))])];
+}

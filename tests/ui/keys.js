@@ -174,3 +174,19 @@ exports['a folder and a search list values live, unless they are too large'] = a
   await page.sees('.keys a', 'd/7');
   await node.call('DELETE', 'kv/listed/?recurse');
 };
+
+exports['the sizes of a folder are listed with their quotas, largest first'] = async ({ page, node }) => {
+  await Promise.all([node.put('kv/sized/small/a', 'x'), node.put('kv/sized/large/deep/a', 'x'.repeat(9000)), node.put('kv/sized/own', '')]);
+  await node.put('quota/sized/large/', { MaxSize: 10240 });
+  await page.open(node, 'keys?in=sized/');
+  await page.click('a.button', 'Sizes');
+  await page.sees('.sizes tbody tr:first-child', '88% of 10.0 KiB');
+  assert.deepStrictEqual(await page.evaluate('[...document.querySelectorAll(".sizes tbody tr")].map((row) => [...row.cells].slice(0, 3).map((cell) => cell.textContent))'),
+    [['large/', '8.9 KiB', '1'], ['small/', '0.1 KiB', '1'], ['(not in a subfolder)', '0.1 KiB', '1'], ['(total)', '9.1 KiB', '3']]);
+  await page.isAccessible();
+  await page.portray('sizes');
+  await page.click('.sizes a', 'large/');
+  await page.sees('.sizes tbody tr:first-child', 'deep/');
+  await node.put('kv/sized/large/new/a', '');
+  await page.sees('.sizes td', 'new/');
+};
