@@ -12,6 +12,7 @@
 #include "base/text/parse.h"
 #include "sim/node/apps/apps.h"
 #include "sim/node/oracles.h"
+#include "sim/node/tenants.h"
 
 enum { BURST_MIN = 20, BURST_MAX = 60, RETRY_US = 2 * MS, WAIT_MS_MAX = 20000 };
 enum { TTL_MS_MIN = 1, TTL_MS_MAX = 3000 };
@@ -158,6 +159,7 @@ static void fill_operation(struct world *world, struct op *op)
     case OP_SERVICES:
     case OP_HEARTBEAT:
     case OP_HISTORY_CONFIG:
+    case OP_TENANT:
     case OP_LOAD:
     case OP_APP:
         break; /* their own files fill them */
@@ -395,6 +397,10 @@ void client_answered(struct op *op, const struct http_response *response)
     op->http_status = response->status;
     op->claimed = claim_of(op, response);
     if (op->kind == OP_HISTORY_CONFIG || op->kind == OP_LOAD) {
+        return;
+    }
+    if (op->kind == OP_TENANT) {
+        tenant_answered(op, response);
         return;
     }
     if (op->kind == OP_ADMIN) {

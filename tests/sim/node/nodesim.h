@@ -79,6 +79,8 @@
     X(queue_places_left)        \
     X(queue_locks_given_back)   \
     X(queue_gaps)               \
+    X(quota_writes)             \
+    X(quota_refusals)           \
     X(sessions_expired)         \
     X(keys_expired)             \
     X(restores)                 \

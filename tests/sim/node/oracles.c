@@ -9,6 +9,7 @@
 #include "sim/node/apps/apps.h"
 #include "sim/node/endurance.h"
 #include "sim/node/oracles.h"
+#include "sim/node/tenants.h"
 #include "statemachine/command.h"
 
 /* -- what a host holds -- */
@@ -306,7 +307,8 @@ static void commit_first(struct host *host, raft_index index)
     world->counts->commits++;
     if (is_command && is_load(&command)) {
         world->loads_committed++;
-    } else if (is_command && committed_operation(world, index, uid_of(&command))) {
+    } else if (is_command && !oracle_quota_committed(world, index, &command) &&
+               committed_operation(world, index, uid_of(&command))) {
         /* These models do not know the keys and services of apps. */
         if (world->apps == NULL || uid_of(&command) != 0) {
             fold(world, &frame, &command);
@@ -320,6 +322,7 @@ static void commit_first(struct host *host, raft_index index)
     if (is_command) {
         oracle_queue_committed(world, &frame, &command);
     }
+    oracle_quota_entry_ended(world, index);
     if (world->apps != NULL) {
         sim_apps_committed(world, &frame, is_command ? &command : NULL);
     }
@@ -398,6 +401,7 @@ static void check_applied(struct host *host)
     const raft_index index = root->last_applied;
     const uint64_t digest = sm_digest(root);
     oracle_lock_applied(host, root);
+    oracle_quota_applied(host, root);
     root_release(host->board, GATEWAY_SLOTS_PER_LOOP);
     if (index == 0) {
         return;

@@ -14,6 +14,7 @@ void oracle_backup_taken(struct world *world)
 {
     struct backup_model *backup = &world->restorer.backup;
 
+    backup->index = world->committed_last;
     backup->time_ms = world->time_ms;
     for (uint32_t key = 0; key < KEYS_MAX; key++) {
         backup->values[key] = value_at(world, key, world->committed_last);

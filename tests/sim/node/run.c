@@ -13,6 +13,7 @@
 #include "sim/node/endurance.h"
 #include "sim/node/liveness.h"
 #include "sim/node/oracles.h"
+#include "sim/node/tenants.h"
 #include "unit/storage/storage_vfs.h"
 
 enum {
@@ -630,6 +631,7 @@ uint64_t nodesim_run(const struct nodesim_options *options, struct nodesim_count
     holders_open(&world);
     announcers_open(&world);
     beaters_open(&world);
+    tenants_open(&world);
     operator_open(&world);
     restorer_open(&world);
     faults_open(&world);

@@ -213,7 +213,8 @@ enum op_kind {
     OP_SERVICES,
     OP_HEARTBEAT,
     OP_HISTORY_CONFIG,
-    OP_LOAD, /* a write of endurance.c */
+    OP_TENANT, /* a request of tenants.c */
+    OP_LOAD,   /* a write of endurance.c */
     OP_APP
 };
 enum op_state { OP_OPEN, OP_DONE, OP_NOT_DONE, OP_UNKNOWN };
@@ -300,6 +301,7 @@ struct ttl_model {
 struct backup_model {
     uint8_t *bytes; /* NULL: none was taken yet */
     size_t size;
+    raft_index index;
     uint64_t time_ms;
     uint32_t values[KEYS_MAX];
     bool lives[SESSIONS_MAX];
