@@ -61,6 +61,7 @@ enum { KV_LIST_LIMIT_MAX = 10000 }; /* the largest ?limit */
     ROW(ttl_ns, "ttl", DURATION(1, SM_KEY_TTL_MS_MAX * 1000000))                 \
     ROW(rename, "rename", KEY)                                                   \
     ROW(limit, "limit", UNSIGNED(1, KV_LIST_LIMIT_MAX))                          \
+    ROW(folders_limit, "limit", UNSIGNED(1, KV_LIST_LIMIT_MAX))                  \
     ROW(start_after, "start-after", TEXT)                                        \
     ROW(cursor, "cursor", TEXT)                                                  \
     ROW(object, "object", FLAG)                                                  \

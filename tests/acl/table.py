@@ -77,6 +77,7 @@ def furnish():
     done(ROOT, "PUT", "schema/the-key", {"type": "object"})  # which the key violates
     done(ROOT, "PUT", "apps/definition/the-app", BODIES["apps/definition/"])
     done(ROOT, "PUT", "kv/sought.yaml", "sought: 1")
+    done(ROOT, "PUT", "kv/the-key-folder/a", "{}")  # for du
     done(ROOT, "PUT", "apps/definition/sought", {"Layers": [{"Name": "sought.yaml"}]})
     done(ROOT, "GET", "app/sought")
     done(ROOT, "PUT", "kv/the-key.yaml", "{}")
@@ -128,7 +129,7 @@ def verdict(answer, scope, resource):
 
 
 def faults_of(rests, method, path, rest, scope, resource, level):
-    name = "unused/" if path.endswith("secret-prefix/") else rests.get(rest, NOBODY)
+    name = {"/v1/secret-prefix/": "unused/", "/v1/du/": ""}.get(path, rests.get(rest, NOBODY))
     target = f"{path}{name}?{query_of(method, path)}"
     body = None if method == "GET" else BODIES.get(path[len("/v1/"):])
     route, row = f"{method} {path}", []

@@ -212,7 +212,8 @@ static void du_finish(struct api_call *call, const struct sm_root *root,
     rk_bytes_copy(du->room, given);
     du->room[given.size] = '/';
     du->total.name = (struct rk_bytes){.data = du->room, .size = given.size + lacks_slash};
-    du->limit = call->parameters.limit > 0 ? (uint32_t)call->parameters.limit : DEFAULT_LIMIT;
+    du->limit = call->parameters.folders_limit > 0 ? (uint32_t)call->parameters.folders_limit
+                                                   : DEFAULT_LIMIT;
     du->largest = rk_heap_zalloc(2 * (size_t)du->limit, sizeof(*du->largest));
     du->kv = root->kv;
     du->at = omap_first_after(du->kv, (struct omap_cut){du->total.name, OMAP_BEFORE});
@@ -236,7 +237,7 @@ const struct api_route du_routes[] = {
      .rest = "prefix",
      .rest_is_key = true,
      .needs = NEEDS_ANY_TOKEN,
-     .parameters = PARAMETERS_UNBLOCKED_READ | PARAMETER(limit),
+     .parameters = PARAMETERS_UNBLOCKED_READ | PARAMETER(folders_limit),
      .finish_read = du_finish},
     {.path = NULL},
 };

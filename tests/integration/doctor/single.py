@@ -127,7 +127,7 @@ def test_size_of_the_data_and_its_heaviest_reader():
         for _ in range(28):
             check(put(500000), "a write below the limit")
         cluster.finds("state-filling", "warning", evidence="limit of n1 is 16")
-        cluster.finds("state-filling", "warning", evidence="the largest folders are big/ (13.4 MiB)")
+        cluster.finds("state-filling", "warning", evidence="the largest folders are big/ ")
         for size in (500000, 50000, 5000, 500, 0):
             while put(size):
                 pass

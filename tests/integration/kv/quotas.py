@@ -247,6 +247,10 @@ def test_input_is_completed_or_refused() -> None:
         for body in ({}, {"MaxSize": "1MiB"}, {"MaxKeys": -1}, {"MaxKeys": 1.5}, {"MaxSize": 1 << 53},
                      {"MaxKeys": 1, "MaxSice": 1}, [], "{"):
             admin.send("PUT", "quota/a/", body, 400)
+        for limit in "0", "10001", "many":
+            admin.send("GET", f"du/?limit={limit}", status=400)
+        same(admin.run("kv du /team2"),
+             "SIZE\tKEYS\tFOLDER\n0.2 KiB\t2\t(not in a subfolder)\n0.2 KiB\t2\t(total)\n")
         admin.run("quota delete team")
         same(admin.get("quota"), [])
 
