@@ -57,7 +57,10 @@ export const keyLink = (key, more) => linkTo('keys', { in: key.slice(0, key.last
 /** @param {string} name of a key or a folder */
 export const pathLink = (name) => (name.endsWith('/') ? folderLink(name) : keyLink(name));
 
-/** A link for the folder and for each one above it. @param {string} folder @param {(folder: string) => string} linkOf */
+/**
+ * A link for the folder and for each one above it.
+ * @param {string} folder @param {(folder: string) => string} linkOf
+ */
 export function folderCrumbs(folder, linkOf) {
   const parts = folder.split('/').slice(0, -1);
   return [h('a', { href: linkOf('') }, 'All keys'), ...parts.flatMap((part, at) =>

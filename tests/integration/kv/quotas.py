@@ -288,7 +288,8 @@ def test_keys_leave_room_for_services_sessions_and_tokens() -> None:
         admin.run("quota set teams/large/ --max-size 1MiB")
         check("the largest folders are teams/large/ (4." in admin.run("doctor", 1), "doctor")
         padded = {"Meta": {f"m{number}": "x" * 500 for number in range(10)}}
-        count = next(n for n in range(100) if not accepts("agent/service/register", {"Name": f"s{n}", **padded}))
+        count = next(n for n in range(100)
+                     if not accepts("agent/service/register", {"Name": f"s{n}", **padded}))
         check(5 < count < 20, f"the reserve of 256 KiB took {count} large instances")
 
 
