@@ -62,6 +62,7 @@ enum { KV_LIST_LIMIT_MAX = 10000 }; /* the largest ?limit */
     ROW(rename, "rename", KEY)                                                   \
     ROW(limit, "limit", UNSIGNED(1, KV_LIST_LIMIT_MAX))                          \
     ROW(log_limit, "limit", UNSIGNED(1, 1000))                                   \
+    ROW(folders_limit, "limit", UNSIGNED(1, KV_LIST_LIMIT_MAX))                  \
     ROW(start_after, "start-after", TEXT)                                        \
     ROW(cursor, "cursor", TEXT)                                                  \
     ROW(object, "object", FLAG)                                                  \

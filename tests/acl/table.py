@@ -22,7 +22,7 @@ FIXED = {"GET /v1/history/config": "operator:read", "PUT /v1/history/config": "o
          "GET /v1/status/(clients|findings|log|settings)": "operator:read",
          r"(?!GET)\w+ /v1/(operator|cluster)/.*": "operator:write", "PUT /v1/agent/reload": "agent:write",
          "PUT /v1/agent/reencrypt": "operator:write",
-         r"(PUT|DELETE) /v1/schema/": "operator:write", "GET /v1/app.*": "app:read",
+         r"(PUT|DELETE) /v1/(schema|quota)/": "operator:write", "GET /v1/app.*": "app:read",
          "GET /v1/secret-prefix/": "acl:read", "(PUT|DELETE) /v1/secret-prefix/": "acl:write",
          "PUT /v1/apps/(report|heartbeat)/": "service:write", "POST /v1/apps/preview": "app:read",
          r"(?!GET)\w+ /v1/apps/(?!report|heartbeat|preview).*": "app:write"}
@@ -40,6 +40,7 @@ BODIES = {
     "apps/preview": {"Apps": ["the-app"], "Changes": []},
     "apps/report/": {"Instance": "web"},
     "history/config": {"Enabled": True},
+    "quota/": {"MaxKeys": 1000},
     "txn": [{"KV": {"Verb": "set", "Key": "the-key"}}],
     "agent/service/register": {**SERVICE, "Name": "web"},
     "agent/check/register": CHECK,
@@ -76,6 +77,7 @@ def furnish():
     done(ROOT, "PUT", "schema/the-key", {"type": "object"})  # which the key violates
     done(ROOT, "PUT", "apps/definition/the-app", BODIES["apps/definition/"])
     done(ROOT, "PUT", "kv/sought.yaml", "sought: 1")
+    done(ROOT, "PUT", "kv/the-key-folder/a", "{}")  # for du
     done(ROOT, "PUT", "apps/definition/sought", {"Layers": [{"Name": "sought.yaml"}]})
     done(ROOT, "GET", "app/sought")
     done(ROOT, "PUT", "kv/the-key.yaml", "{}")
@@ -127,7 +129,7 @@ def verdict(answer, scope, resource):
 
 
 def faults_of(rests, method, path, rest, scope, resource, level):
-    name = "unused/" if path.endswith("secret-prefix/") else rests.get(rest, NOBODY)
+    name = {"/v1/secret-prefix/": "unused/", "/v1/du/": ""}.get(path, rests.get(rest, NOBODY))
     target = f"{path}{name}?{query_of(method, path)}"
     body = None if method == "GET" else BODIES.get(path[len("/v1/"):])
     route, row = f"{method} {path}", []
