@@ -40,6 +40,7 @@ asan_runs=(
     patches_and_conditions_are_atomic                                   # kv
     members_are_replaced                                                # membership
     leader_killed_under_load                                            # raft
+    log_tells_what_happened                                             # history
     members_run_checks                                                  # services
     tls_serves_every_request                                            # tls
     every_node_answers_every_request cached_responses_are_current       # http

@@ -413,12 +413,12 @@
       "[--local-checks [--check-targets LIST]] [--dry-run]",                                       \
       "Serve the API on this machine, with failover between nodes and lookups that outlast an "    \
       "outage.")                                                                                   \
-    X("quota", "delete", 1, 1, NO_FLAGS, cmd_quota_delete, "PREFIX",                               \
+    X("quota", "delete", 1, 1, ARGS_LIST(ARGS_MESSAGE), cmd_quota_delete, "PREFIX [-m TEXT]",      \
       "Remove the quota of a folder. No key is deleted.")                                          \
     X("quota", "list", 0, 0, ARGS_LIST(ARGS_STALE), cmd_quota_list, "[--stale]",                   \
       "List the quotas, and how much of each is used.")                                            \
-    X("quota", "set", 1, 1, ARGS_LIST(ARGS_MAX_SIZE, ARGS_MAX_KEYS), cmd_quota_set,                \
-      "PREFIX [--max-size SIZE] [--max-keys N]",                                                   \
+    X("quota", "set", 1, 1, ARGS_LIST(ARGS_MAX_SIZE, ARGS_MAX_KEYS, ARGS_MESSAGE), cmd_quota_set,  \
+      "PREFIX [--max-size SIZE] [--max-keys N] [-m TEXT]",                                         \
       "Limit the size of a folder, its number of keys, or both.")                                  \
     X("recover", NULL, 0, 0,                                                                       \
       ARGS_LIST(ARGS_ENCRYPTION_KEY_FILE, ARGS_DATA_DIR, ARGS_CLUSTER_ID, ARGS_FROM_SNAPSHOT,      \

@@ -162,7 +162,7 @@ const struct api_route quota_routes[] = {
      .needs = NEEDS_ANY_TOKEN,
      .parameters = PARAMETERS_UNBLOCKED_READ,
      .finish_read = list_finish},
-    {.method = HTTP_PUT, .needs = NEEDS(OPERATOR, WRITE), CHANGE_ROUTE},
-    {.method = HTTP_DELETE, .needs = NEEDS(OPERATOR, WRITE), CHANGE_ROUTE},
+    {.method = HTTP_PUT, .needs = NEEDS(OPERATOR, WRITE), .takes_message = true, CHANGE_ROUTE},
+    {.method = HTTP_DELETE, .needs = NEEDS(OPERATOR, WRITE), .takes_message = true, CHANGE_ROUTE},
     {.path = NULL},
 };

@@ -50,11 +50,16 @@ static void apply(struct sm *sm, const struct sm_place *place, const struct sm_c
     struct omap *rows = &sm->registry.rows;
     uint8_t room[SM_QUOTA_KEY_SIZE_MAX];
     uint8_t value[QUOTA_ROW_VALUE_SIZE];
+    struct sm_quota old;
     const struct rk_bytes key = sm_quota_key(command->quota.prefix, room);
     const struct rk_bytes all = rk_bytes_of(QUOTA_ROW_TAG);
 
     if (command->type == SM_COMMAND_QUOTA_DELETE) {
         ret->reason = omap_delete(rows, key) ? SM_DONE : SM_KEY_MISSING;
+    } else if (sm_quota_above(rows->root, command->quota.prefix, &old) &&
+               old.prefix.size == command->quota.prefix.size &&
+               old.max_size == command->quota.max_size && old.max_keys == command->quota.max_keys) {
+        return; /* so that a repetition is no event */
     } else if (omap_find(rows->root, key) == NULL &&
                omap_prefix_total(rows->root, all).count >= SM_QUOTAS_MAX) {
         ret->reason = SM_TOO_MANY_SERVICES;

@@ -89,6 +89,10 @@ enum journal_action journal_action_of(const struct sm_command *command)
         return JOURNAL_SECRET_ADD;
     case SM_COMMAND_SECRET_REMOVE:
         return JOURNAL_SECRET_REMOVE;
+    case SM_COMMAND_QUOTA_SET:
+        return JOURNAL_QUOTA_SET;
+    case SM_COMMAND_QUOTA_DELETE:
+        return JOURNAL_QUOTA_DELETE;
     case SM_COMMAND_VERSIONS_CONFIG:
         return history_action(&command->versions_config);
     case SM_COMMAND_KV_FORGET:
@@ -202,6 +206,11 @@ static struct journal_event describe(const struct sm *sm, const struct sm_comman
     case JOURNAL_SECRET_ADD:
     case JOURNAL_SECRET_REMOVE:
         return (struct journal_event){action, true, .name = command->secret_prefix};
+    case JOURNAL_QUOTA_SET:
+    case JOURNAL_QUOTA_DELETE:
+        return (struct journal_event){
+            action, true, .name = command->quota.prefix,
+            .numbers = {command->quota.max_size, command->quota.max_keys}};
     case JOURNAL_HISTORY_ERASE:
         return (struct journal_event){action, command->forget.is_prefix,
                                       .name = command->forget.key};

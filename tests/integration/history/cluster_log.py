@@ -132,6 +132,7 @@ def play_settings(alice, bob):
     bob.run("schema delete bank/limits/ -m untyped")
     alice.run("secret add bank/vault/ --yes -m hide")
     bob.run("quota set shop/ --max-keys 1000 -m share")
+    bob.run("quota set shop/ --max-keys 1000 -m unchanged")
     bob.run("history configure --max-versions 500 --yes -m fewer")
     alice.run("kv put bank/pin other")
     bob.run("kv forget bank/pin --yes -m leaked")
