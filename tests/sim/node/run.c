@@ -305,6 +305,7 @@ static void world_open(struct world *world, const struct nodesim_options *option
 static void world_close(struct world *world)
 {
     restorer_close(world);
+    tenants_close();
     if (world->apps != NULL) {
         sim_apps_close(world);
     }

@@ -116,6 +116,11 @@ void tenants_open(struct world *world)
     }
 }
 
+void tenants_close(void)
+{
+    tenants.is_active = false;
+}
+
 void tenant_answered(struct op *op, const struct http_response *response)
 {
     const raft_index index = header_number(response, "X-Consul-Index");

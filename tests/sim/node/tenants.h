@@ -6,6 +6,7 @@
 #include "statemachine/command.h"
 
 void tenants_open(struct world *world);
+void tenants_close(void);
 void tenant_answered(struct op *op, const struct http_response *response);
 
 /* Applies a committed command to the model. Returns false if it is not a tenant's. */
