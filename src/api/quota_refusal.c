@@ -24,8 +24,10 @@ void quota_refusal_respond(const struct sm_result *result, struct http_response 
         rk_buf_printf(text, "%" PRIu64 " of %" PRIu64 " keys, and the write adds %" PRIu64, it.used,
                       it.limit, it.added);
     } else {
-        rk_buf_printf(text, "%s of %s, and the write adds %" PRIu64 " bytes",
-                      rk_size_text(it.used, sizes[0]), rk_size_text(it.limit, sizes[1]), it.added);
+        rk_buf_printf(text, "%s of %s, and the write adds %" PRIu64 " byte%s",
+                      rk_size_text(it.used, sizes[0]), rk_size_text(it.limit, sizes[1]), it.added,
+                      it.added == 1 ? "" : "s");
     }
-    rk_buf_append_text(text, ". Delete keys, or raise the limit with `raftkv quota set`");
+    rk_buf_append_text(
+        text, ". Delete keys, or have an operator raise the limit with `raftkv quota set`");
 }

@@ -1,6 +1,7 @@
 /* quota_row.h -- the rows of the registry's map that hold the quotas of folders (statemachine/quotas.h).
  *
- * The key is `xq` followed by the folder's prefix. The value is u64 max_size, u64 max_keys, both little-endian.
+ * The key is `xq` followed by the folder's prefix. The value has four little-endian u64: max_size and max_keys, and
+ * then the folder's size and its number of keys at the time when they were set.
  *
  * Thread: any; no state. */
 #ifndef RK_REGISTRY_QUOTA_ROW_H
@@ -10,7 +11,8 @@
 #include "omap/omap.h"
 
 #define QUOTA_ROW_TAG "xq"
-enum { QUOTA_ROW_TAG_SIZE = 2, QUOTA_ROW_VALUE_SIZE = 16, QUOTA_PREFIX_SIZE_MAX = 128 };
+enum { QUOTA_ROW_TAG_SIZE = 2, QUOTA_PREFIX_SIZE_MAX = 128 };
+enum { QUOTA_LIMITS_SIZE = 16, QUOTA_ROW_VALUE_SIZE = QUOTA_LIMITS_SIZE + 16 };
 #define QUOTA_LIMIT_MAX ((UINT64_C(1) << 53) - 1) /* exact in every JSON parser */
 
 static inline bool quota_row_is(struct rk_bytes key)

@@ -7,9 +7,6 @@
 /* The fingerprint and the result that are kept with an idempotency key. */
 enum { ONCE_RECORD_SIZE = 64 };
 
-/* Consul's clients set these flags on the key that lists the holders of a semaphore. */
-#define SEMAPHORE_FLAGS UINT64_C(0xe0f69a2baa414de0)
-
 /* The changes of one command by table. Each row counts once, however often the command changes it. In both maps,
  * `flags` is the signed change in bytes, and `lock_index` is an enum sm_usage. */
 struct sm_ledger {
@@ -132,7 +129,7 @@ static void tree_remove(struct sm_growth *growth, enum sm_image_type table, stru
 void sm_growth_put(struct sm_growth *growth, const struct sm_command_put *put)
 {
     row_resize(growth, SM_IMAGE_KV, put->key, omap_size_of(put->key.size, put->value.size),
-               put->flags == SEMAPHORE_FLAGS ? SM_USAGE_NEW_LOCK : SM_USAGE_DATA);
+               put->flags == SM_SEMAPHORE_FLAGS ? SM_USAGE_NEW_LOCK : SM_USAGE_DATA);
     if (put->ttl_ms > 0) {
         sm_growth_write(growth, SM_IMAGE_TTLS, put->key, 0);
     } else {

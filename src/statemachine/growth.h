@@ -14,6 +14,9 @@
 /* A lock's value of up to this size, such as the holder's name, is treated as part of the lock. */
 enum { SM_LOCK_VALUE_SIZE = 1024 };
 
+/* Consul's clients set these flags on the key that lists the holders of a semaphore. */
+#define SM_SEMAPHORE_FLAGS UINT64_C(0xe0f69a2baa414de0)
+
 enum sm_usage {
     SM_USAGE_DATA,
     SM_USAGE_NEW_LOCK, /* locks on keys that were never locked, and semaphores */

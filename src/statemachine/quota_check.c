@@ -1,6 +1,7 @@
 #include "statemachine/quota_check.h"
 
 #include "base/min.h"
+#include "statemachine/growth.h"
 #include "statemachine/sm_internal.h"
 #include "statemachine/versions/revert.h"
 
@@ -64,9 +65,10 @@ void sm_quota_check_op(struct sm_quota_check *check, const struct sm_kv_op *op)
         struct omap_entry change = change_of(check, op->key);
         uint64_t size = stores ? omap_size_of(op->key.size, op->value.size) : 0;
         if (op->verb == SM_KV_UNLOCK && op->value.size <= FREE_RELEASE_SIZE) {
-            size = rk_min_u64(size, change.flags);
+            /* Only growth is forgiven, or emptying the key first would earn room that is not freed. */
+            size = rk_min_u64(size, rk_max_u64(change.flags, change.lock_index));
         }
-        check->grows_data |= is_set && size > change.flags;
+        check->grows_data |= is_set && op->flags != SM_SEMAPHORE_FLAGS && size > change.flags;
         change.flags = size;
         omap_put(&check->keys, &change);
     }
@@ -113,19 +115,25 @@ static struct omap_total total_after(const struct sm_quota_check *check, struct 
     return total;
 }
 
-static bool exceeds(uint64_t limit, bool has_margin, uint64_t before, uint64_t after)
+/* If the limit was set below the folder's use, the margin begins at that use, or it would leave no room for an incident. */
+static bool exceeds(uint64_t limit, uint64_t found, bool has_margin, uint64_t before,
+                    uint64_t after)
 {
-    const uint64_t margin = has_margin ? (limit + MARGIN_DIVISOR - 1) / MARGIN_DIVISOR : 0;
+    const uint64_t base = rk_max_u64(limit, found);
+    const uint64_t ceiling =
+        has_margin ? base + (base + MARGIN_DIVISOR - 1) / MARGIN_DIVISOR : limit;
 
-    return limit > 0 && after > before && after > limit + margin;
+    return limit > 0 && after > before && after > ceiling;
 }
 
 static bool quota_holds(const struct sm_quota *quota, struct omap_total before,
                         struct omap_total after, bool has_margin, struct sm_result *ret)
 {
-    const bool is_of_keys = exceeds(quota->max_keys, has_margin, before.count, after.count);
+    const bool is_of_keys =
+        exceeds(quota->max_keys, quota->found_keys, has_margin, before.count, after.count);
 
-    if (!is_of_keys && !exceeds(quota->max_size, has_margin, before.size, after.size)) {
+    if (!is_of_keys &&
+        !exceeds(quota->max_size, quota->found_size, has_margin, before.size, after.size)) {
         return true;
     }
     const struct sm_quota_excess excess = {.prefix = quota->prefix,

@@ -2,7 +2,7 @@
  *
  * A command runs the check after its own conditions have passed, and before it changes anything. Only the net effect on each
  * folder counts, and a limit never refuses a command that does not increase its figure. A command may exceed the limits by a
- * tenth if it is urgent, or if only its lock operations grow keys. A release with a short value counts as no growth.
+ * tenth if it is urgent, or if only its locks and semaphores grow keys. A release with a short value counts as no growth.
  *
  * These are rules of the state machine: changing one needs a feature level. Thread: the one that owns `sm`. */
 #ifndef RK_STATEMACHINE_QUOTA_CHECK_H

@@ -23,7 +23,9 @@ static bool quota_read(const struct omap_item *item, struct sm_quota *ret)
     omap_item_read(item, &row);
     *ret = (struct sm_quota){.prefix = quota_row_prefix(row.key),
                              .max_size = rk_le_u64(row.value.data),
-                             .max_keys = rk_le_u64(row.value.data + 8)};
+                             .max_keys = rk_le_u64(row.value.data + 8),
+                             .found_size = rk_le_u64(row.value.data + QUOTA_LIMITS_SIZE),
+                             .found_keys = rk_le_u64(row.value.data + QUOTA_LIMITS_SIZE + 8)};
     return true;
 }
 

@@ -17,6 +17,9 @@ struct sm_quota {
     struct rk_bytes prefix; /* at most QUOTA_PREFIX_SIZE_MAX bytes, of which the last is a slash */
     uint64_t max_size;      /* bytes; 0: no limit */
     uint64_t max_keys;      /* 0: no limit */
+    /* The folder's use when the limits were set. They are not part of the commands. */
+    uint64_t found_size;
+    uint64_t found_keys;
 };
 
 /* The body of a result with SM_QUOTA_EXCEEDED. */

@@ -121,7 +121,8 @@ void sm_kv_apply_put(struct sm *sm, const struct sm_place *place, const struct s
 static bool fits_quotas(const struct sm *sm, const struct sm_command_put *put,
                         struct sm_result *ret)
 {
-    const struct sm_kv_op op = {.verb = SM_KV_SET, .key = put->key, .value = put->value};
+    const struct sm_kv_op op = {
+        .verb = SM_KV_SET, .key = put->key, .value = put->value, .flags = put->flags};
     struct omap_entry old = {.modify_index = 0};
 
     if (put->has_cas) {

@@ -8,7 +8,7 @@
 #include "statemachine/growth.h"
 #include "statemachine/sm_internal.h"
 
-enum { FIXED_SIZE = SM_COMMAND_HEAD_SIZE + QUOTA_ROW_VALUE_SIZE };
+enum { FIXED_SIZE = SM_COMMAND_HEAD_SIZE + QUOTA_LIMITS_SIZE };
 
 static void limits_write(const struct sm_quota *quota, uint8_t *to)
 {
@@ -64,7 +64,10 @@ static void apply(struct sm *sm, const struct sm_place *place, const struct sm_c
                omap_prefix_total(rows->root, all).count >= SM_QUOTAS_MAX) {
         ret->reason = SM_TOO_MANY_SERVICES;
     } else {
+        const struct omap_total found = omap_prefix_total(sm->kv.root, command->quota.prefix);
         limits_write(&command->quota, value);
+        rk_le_put_u64(&value[QUOTA_LIMITS_SIZE], found.size);
+        rk_le_put_u64(&value[QUOTA_LIMITS_SIZE + 8], found.count);
         omap_put(rows, &(struct omap_entry){.key = key,
                                             .value = {.data = value, .size = sizeof(value)},
                                             .create_index = place->index,

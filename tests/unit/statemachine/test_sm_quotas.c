@@ -186,6 +186,32 @@ START_TEST(hotfix_and_acquire_get_a_tenth_more)
 }
 END_TEST
 
+START_TEST(margin_of_a_lowered_quota_begins_at_the_use_that_it_found)
+{
+    ck_assert_int_eq(apply(put("a/1", 1000 - 83)), SM_DONE);
+    ck_assert_int_eq(limit("a/", 100, 0), SM_DONE);
+    for (uint32_t size = 1050; size <= 1150; size += 50) {
+        struct sm_command hotfix = put("a/1", size - 83);
+        ck_assert_int_eq(apply(hotfix), SM_QUOTA_EXCEEDED);
+        hotfix.put.is_hotfix = true;
+        ck_assert_int_eq(apply(hotfix), size <= 1100 ? SM_DONE : SM_QUOTA_EXCEEDED);
+        /* A pipeline that repeats the quota must not move the margin. */
+        ck_assert_int_eq(limit("a/", 100, 0), SM_DONE);
+    }
+}
+END_TEST
+
+START_TEST(consul_semaphore_gets_the_margin_of_an_acquire)
+{
+    ck_assert_int_eq(limit("a/", 1000, 0), SM_DONE);
+    for (uint32_t size = 1101; size >= 1100; size--) {
+        struct sm_command holders = put("a/.lock", size - 87);
+        holders.put.flags = UINT64_C(0xe0f69a2baa414de0);
+        ck_assert_int_eq(apply(holders), size == 1100 ? SM_DONE : SM_QUOTA_EXCEEDED);
+    }
+}
+END_TEST
+
 START_TEST(lock_lends_its_margin_to_no_other_operation)
 {
     const struct sm_kv_op ops[] = {op_of(SM_KV_LOCK, "a/1", 0), op_of(SM_KV_SET, "a/2", 900)};
@@ -193,6 +219,18 @@ START_TEST(lock_lends_its_margin_to_no_other_operation)
     session_create();
     ck_assert_int_eq(limit("a/", 1000, 0), SM_DONE);
     ck_assert_int_eq(txn_in(sm, ops, 2), SM_QUOTA_EXCEEDED);
+}
+END_TEST
+
+START_TEST(release_that_refills_its_key_earns_no_room)
+{
+    const struct sm_kv_op ops[] = {op_of(SM_KV_LOCK, "a/1", 0), op_of(SM_KV_UNLOCK, "a/1", 900),
+                                   op_of(SM_KV_SET, "a/2", 500)};
+
+    session_create();
+    ck_assert_int_eq(limit("a/", 1000, 0), SM_DONE);
+    ck_assert_int_eq(apply(put("a/1", 900)), SM_DONE);
+    ck_assert_int_eq(txn_in(sm, ops, 3), SM_QUOTA_EXCEEDED);
 }
 END_TEST
 
@@ -286,7 +324,10 @@ TEST_SUITE(sm_quotas)
     tcase_add_test(tcase, folder_above_its_quota_accepts_what_does_not_grow_it);
     tcase_add_test(tcase, failed_condition_is_reported_before_the_quota);
     tcase_add_loop_test(tcase, hotfix_and_acquire_get_a_tenth_more, 0, 3);
+    tcase_add_test(tcase, margin_of_a_lowered_quota_begins_at_the_use_that_it_found);
+    tcase_add_test(tcase, consul_semaphore_gets_the_margin_of_an_acquire);
     tcase_add_test(tcase, lock_lends_its_margin_to_no_other_operation);
+    tcase_add_test(tcase, release_that_refills_its_key_earns_no_room);
     tcase_add_test(tcase, number_of_quotas_is_bounded);
     tcase_add_test(tcase, transaction_is_refused_exactly_if_its_net_effect_exceeds_a_quota);
 }
