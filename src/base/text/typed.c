@@ -176,6 +176,10 @@ const char *rk_size_text(uint64_t bytes, char ret[RK_SIZE_TEXT_SIZE])
     double size = (double)bytes / 1024;
     size_t prefix = 0;
 
+    if (bytes < 1024) {
+        (void)snprintf(ret, RK_SIZE_TEXT_SIZE, "%u B", (unsigned)bytes);
+        return ret;
+    }
     for (; size >= 1024 && prefixes[prefix + 1] != '\0'; prefix++) {
         size /= 1024;
     }

@@ -205,7 +205,7 @@ def test_token_sees_only_the_quotas_of_its_folders() -> None:
         team = admin.grant("team", 'key_prefix "teams/a/" { policy = "write" }\n'
                                    'agent_prefix "" { policy = "read" }')
         same(team.run("quota list").splitlines()[1:],
-             ["teams/\t-\tnone\t-\t5\t-", "teams/a/\t0.1 KiB\tnone\t1\t5\t20%"])
+             ["teams/\t-\tnone\t-\t5\t-", "teams/a/\t91 B\tnone\t1\t5\t20%"])
         metrics = team.node.request("GET", "/metrics", token=team.token).body.decode()
         same([line for line in metrics.splitlines() if line.startswith("raftkv_folder")],
              ['raftkv_folder_bytes{prefix="teams/a/"} 91', 'raftkv_folder_keys{prefix="teams/a/"} 1',
@@ -250,7 +250,7 @@ def test_input_is_completed_or_refused() -> None:
         for limit in "0", "10001", "many":
             admin.send("GET", f"du/?limit={limit}", status=400)
         same(admin.run("kv du /team2"),
-             "SIZE\tKEYS\tFOLDER\n0.2 KiB\t2\t(not in a subfolder)\n0.2 KiB\t2\t(total)\n")
+             "SIZE\tKEYS\tFOLDER\n174 B\t2\t(not in a subfolder)\n174 B\t2\t(total)\n")
         admin.run("quota delete team")
         same(admin.get("quota"), [])
 
