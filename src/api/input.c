@@ -124,7 +124,8 @@ static parameter_set ineffective_parameters(const struct api_call *call)
     if (!given->keys) {
         set |= PARAMETER(separator) | PARAMETER(seperator);
     }
-    const bool lists = given->keys || given->recurse || given->history;
+    const bool lists = given->keys || given->recurse || given->history ||
+                       (call->route->parameters & PARAMETER(log_limit)) != 0;
     set |= lists ? PARAMETER(raw) : PARAMETER(limit) | PARAMETER(start_after) | PARAMETER(cursor);
     if (call->route->topic == SM_TOPIC_APP && given->pointer == NULL) {
         set |= PARAMETER(raw);

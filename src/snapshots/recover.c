@@ -14,6 +14,7 @@
 #include "snapshots/work.h"
 #include "statemachine/history.h"
 #include "statemachine/image/restore.h"
+#include "statemachine/journal/journal.h"
 #include "statemachine/size.h"
 #include "storage/data_dir.h"
 #include "storage/differs.h"
@@ -270,13 +271,15 @@ static raft_index index_after(raft_index last)
 }
 
 static enum rk_status snapshot_write(struct recovering *recovering, raft_index index,
-                                     struct snap_info *ret)
+                                     struct journal_event event, struct snap_info *ret)
 {
     const struct raft_entry_id id = {.term = next_term(recovering), .index = index};
     struct snap_work work = {.store = recovering->snaps};
     struct snap_job *job = snap_job_new(SNAP_TAKE);
 
     sm_restart_at(recovering->sm, &(struct sm_place){.term = id.term, .index = id.index});
+    event.wall_ms = rk_wall_ms();
+    journal_add_offline(recovering->sm, &event);
     job->root = sm_publish(recovering->sm);
     job->info = (struct snap_info){.ref.id = id,
                                    .chain = rk_random_u64(),
@@ -377,12 +380,16 @@ static enum rk_status change(struct recovering *recovering)
     struct log_store *store = recovering->store;
     const raft_index index =
         index_after(rk_max_u64(sm_view(recovering->sm).last_applied, recovering->ret->lost_index));
+    const struct journal_event event = {.action = JOURNAL_RECOVER,
+                                        .name = rk_bytes_of(recovering->ret->node),
+                                        .numbers = {recovering->ret->members_lost}};
     struct snap_info info;
 
     const bool can_append =
         !recovering->is_log_outdated && store->bounds.last.index >= recovering->loaded.ref.id.index;
-    enum rk_status status =
-        has_room(recovering) || !can_append ? snapshot_write(recovering, index, &info) : RK_FULL;
+    enum rk_status status = has_room(recovering) || !can_append
+                                ? snapshot_write(recovering, index, event, &info)
+                                : RK_FULL;
     if (status == RK_OK) {
         status = log_replace(store, &info);
     } else if (status == RK_FULL && can_append) {
@@ -533,6 +540,10 @@ static enum rk_status state_store(struct recovering *recovering, const struct ba
 {
     const struct raft_entry_id first = {.term = next_term(recovering),
                                         .index = index_after(backup->summary.about.id.index)};
+    const struct journal_event event = {
+        .action = JOURNAL_RESTORE,
+        .numbers = {backup->summary.about.id.index,
+                    rk_min_u64(backup->summary.about.made_ms, SM_WALL_MS_MAX)}};
     struct snap_info info;
     const char *why = NULL;
     enum rk_status status = backup_state_build(backup, first, &recovering->sm, &why);
@@ -541,7 +552,7 @@ static enum rk_status state_store(struct recovering *recovering, const struct ba
         return complaint_refuse(&recovering->complaint, status, "cannot read the backup: %s", why);
     }
     status = has_room(recovering)
-                 ? snapshot_write(recovering, sm_view(recovering->sm).last_applied, &info)
+                 ? snapshot_write(recovering, sm_view(recovering->sm).last_applied, event, &info)
                  : RK_FULL;
     if (status == RK_OK) {
         status = log_replace(recovering->store, &info);

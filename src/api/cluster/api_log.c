@@ -126,6 +126,10 @@ static bool query_take(const struct api_call *call, struct query *ret,
          !history_point_parse(call, API_PARAMETER_until, &ret->until, response))) {
         return false;
     }
+    if (ret->name.size > RK_KEY_SIZE_MAX) {
+        answer_text(response, 400, "Invalid name: it is longer than a key can be");
+        return false;
+    }
     if (given->until != NULL &&
         ((ret->until.index == 0 && ret->until.wall_ms == 0) ||
          (ret->until.index != 0 && ret->until.index < ret->since.index) ||
@@ -231,8 +235,12 @@ static bool events_render(struct rk_json *json, const struct api_call *call,
         .since_wall_ms = query->since.wall_ms,
         .after_position = at->keys - 1};
     struct sm_change *changes = rk_heap_alloc((limit + 1) * sizeof(*changes));
+    /* The changes of a restored backup have the index 0, but came with the restore. */
+    const bool has_keys =
+        (query->rings & KEYS) != 0 &&
+        (query->until.index == 0 || query->until.index >= root->versions.state.restored_index);
     const uint32_t changes_count =
-        (query->rings & KEYS) != 0
+        has_keys
             ? sm_versions_changes(root, &keys, (struct sm_change_filter){change_is_wanted, query},
                                   changes, limit + 1)
             : 0;
@@ -295,6 +303,21 @@ static void completeness_render(struct rk_json *json, const struct sm_root *root
     rk_json_object_end(json);
 }
 
+/* Depends on the rights alone, so it does not reveal whether there are hidden events. */
+static bool is_filtered(const struct api_access *access)
+{
+    for (enum journal_action action = 1; access != NULL && action < JOURNAL_ACTIONS_END; action++) {
+        const enum acl_resource resource = journal_actions[action].resource;
+        const struct acl_rights *rights = &access->token.rights;
+        if (acl_resource_is_named(resource)
+                ? !acl_allows_all(rights, resource, rk_bytes_of(""), ACL_READ)
+                : !acl_allows(rights, resource, rk_bytes_of(NULL), ACL_READ)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void log_finish(struct api_call *call, const struct sm_root *root,
                        const struct node_view *node, struct http_response *response,
                        bool *ret_streams)
@@ -320,6 +343,7 @@ static void log_finish(struct api_call *call, const struct sm_root *root,
     answer_json_begin(call, response, &json);
     rk_json_object_begin(&json);
     rk_json_member_u64(&json, "Index", root->last_applied);
+    rk_json_member_bool(&json, "Filtered", is_filtered(call->access));
     completeness_render(&json, root, &query);
     rk_json_member_array_begin(&json, "Events");
     const bool has_more = events_render(&json, call, root, &query, &at);

@@ -139,6 +139,8 @@ static void numbers_append(struct rk_buf *text, const struct journal_event *even
         timestamp_format(numbers[1], time);
         rk_buf_printf(text, "backup of %s, index %" PRIu64, numbers[1] != 0 ? time : "unknown time",
                       numbers[0]);
+    } else if (event->action == JOURNAL_RECOVER) {
+        rk_buf_printf(text, "members dropped: %" PRIu64, numbers[0]);
     } else if (event->action == JOURNAL_LEADER_ELECTED) {
         rk_buf_printf(text, "term %" PRIu64, numbers[0]);
     } else if (event->action == JOURNAL_QUOTA_SET) {
@@ -161,7 +163,9 @@ static void detail_append(struct rk_buf *text, const struct journal_event *event
     }
     const char *comma = text->size > 0 ? ", " : "";
     if (ring == JOURNAL_RING_BROKEN_LOCK || ring == JOURNAL_RING_LOST_LOCK) {
-        bytes_append(text, ", held on ", event->node);
+        /* A session's node can be the member that its client has contacted, so its name says more. */
+        bytes_append(text, event->holder.size > 0 ? ", held by " : ", session of node ",
+                     event->holder.size > 0 ? event->holder : event->node);
     } else if (event->node.size > 0) {
         rk_buf_printf(text, "%sinstance", comma);
         bytes_append(text, " ", event->id);
@@ -215,6 +219,10 @@ void log_event_render(struct rk_json *json, const struct api_access *access,
     if (event->node.size > 0 && !access_shows(access, ACL_NODE, event->node)) {
         shown.node.size = shown.id.size = 0;
     }
+    if (event->holder.size > 0 &&
+        (shown.node.size == 0 || !access_shows(access, ACL_SESSION, event->node))) {
+        shown.holder.size = 0;
+    }
     head_render(json, event->place.index, event->wall_ms, journal_kinds[info->ring], info->text);
     optional_render(json, "Cause", shown.cause);
     optional_render(json, "Node", shown.node);
@@ -240,7 +248,11 @@ void log_change_render(struct rk_json *json, const struct sm_change *change)
     } else {
         rk_json_member_u64(json, "Keys", change->keys_count);
     }
-    if (change->keys_count > 1 && !change->is_unrecorded) {
+    if (change->cause == SM_CAUSE_RENAME && change->keys_count == 2) {
+        bytes_append(&detail, "from ", change->deleted_key);
+        bytes_append(&detail, " to ", change->written_key);
+        rk_buf_append_text(&detail, ", ");
+    } else if (change->keys_count > 1 && !change->is_unrecorded) {
         rk_buf_printf(&detail, "%" PRIu64 " keys, ", change->keys_count);
     }
     if (change->index != 0) {

@@ -79,8 +79,9 @@ static void table_print(const struct cli *cli, const json_t *events, bool has_ti
     free(text);
 }
 
-/* Removes the kinds that are complete since `time` from `complete`, and appends their names. */
-static void kinds_take(json_t *complete, const json_t *time, struct rk_buf *kinds)
+/* Removes the kinds that are complete since `time` from `complete`, and appends their names.
+ * Returns true if they are so many that the time can only be the beginning of the journal. */
+static bool kinds_take(json_t *complete, const json_t *time, struct rk_buf *kinds)
 {
     enum { NAMED_MAX = 8 };
     const char *kind = NULL;
@@ -100,6 +101,7 @@ static void kinds_take(json_t *complete, const json_t *time, struct rk_buf *kind
         rk_buf_reset(kinds);
         rk_buf_append_text(kinds, "most kinds of");
     }
+    return count > NAMED_MAX;
 }
 
 /* Names the kinds that lack events after `shown_from`, with one line for each time. Times of the API sort like their text. */
@@ -115,17 +117,20 @@ static void gaps_note(const struct cli *cli, json_t *complete, const char *shown
         const bool is_of_keys = strcmp(first, "key") == 0;
         json_t *time = json_incref(json_object_get(complete, first));
         const char *since = json_string_value(time);
+        bool is_beginning = false;
         rk_buf_reset(&kinds);
         if (is_of_keys) {
             rk_buf_append_text(&kinds, "key");
             (void)json_object_del(complete, "key");
         } else {
-            kinds_take(complete, time, &kinds);
+            is_beginning = kinds_take(complete, time, &kinds);
         }
         if (since == NULL) {
             cli_note(cli, "%.*s events are not recorded %s", (int)kinds.size, (char *)kinds.data,
                      is_of_keys ? "while the key history is disabled"
                                 : "until all members are upgraded");
+        } else if (is_beginning && strcmp(since, shown_from) > 0) {
+            cli_note(cli, "the log begins at %.30s", since);
         } else if (strncmp(since, ever, strlen(ever)) != 0 && strcmp(since, shown_from) > 0) {
             cli_note(cli, "%.*s events are complete since %.30s", (int)kinds.size,
                      (char *)kinds.data, since);
@@ -151,8 +156,11 @@ static void listing_end(const struct call *call, const struct args *args)
         shown_from = reply_text(json_array_get(events, json_array_size(events) - 1), "Time");
     }
     gaps_note(call->cli, json_object_get(call->json, "CompleteSince"), shown_from);
+    if (reply_is_true(call->json, "Filtered")) {
+        cli_note(call->cli, "only the events of what the token may read are listed");
+    }
     if (call->cursor.size > 0) {
-        cli_note(call->cli, "older events follow; raise --limit, or use --limit 0 for all");
+        cli_note(call->cli, "older events are not shown; raise --limit, or use --limit 0 for all");
     }
 }
 
@@ -168,7 +176,12 @@ static enum cli_exit list(struct call *call, const struct args *args)
 
     do {
         if (!page_read(call, args, since_of(args), limit_of(args) - count)) {
-            return read_failed(call);
+            const enum cli_exit status = read_failed(call);
+            if (call->response.status == HTTP_STATUS_INTERNAL_SERVER_ERROR &&
+                !args_has(args, ARGS_STALE)) {
+                cli_note(call->cli, "without a leader, --stale lists what this member knows");
+            }
+            return status;
         }
         const json_t *events = json_object_get(call->json, "Events");
         for (size_t i = 0; args->json && i < json_array_size(events); i++) {

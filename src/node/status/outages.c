@@ -316,6 +316,10 @@ void outages_applied(struct outages *outages, const struct sm *sm, raft_index in
     if (outages->due.root != NULL) {
         advance(outages, sm, OUTAGES_ENTRY_SLICE);
     }
+    /* The entry that records these outages must state this index, or the next leader would repeat them. */
+    if (!has_work(outages)) {
+        outages->judged_index = outages->seen_index;
+    }
 }
 
 bool outages_turn(struct outages *outages, const struct sm *sm, raft_index replayed_index,

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "base/equal.h"
+#include "base/feature_levels.h"
 #include "base/net/local_proxy.h"
 #include "registry/maintenance.h"
 #include "registry/mark.h"
@@ -12,6 +13,18 @@
 static void add(struct sm *sm, struct journal_event event)
 {
     journal_add(&sm->journal, &sm->versions.entry.place, event);
+}
+
+void journal_add_offline(struct sm *sm, const struct journal_event *event)
+{
+    const struct sm_root root = sm_view(sm);
+    const struct sm_place place = {.index = root.last_applied, .time_ms = root.time_ms};
+
+    if (sm_feature_level(sm) >= RK_FEATURE_LEVEL_MAX) {
+        journal_apply(&sm->journal, &place,
+                      &(struct sm_command_journal){.wall_ms = event->wall_ms});
+        journal_add(&sm->journal, &place, *event);
+    }
 }
 
 /* -- locks -- */
@@ -39,6 +52,7 @@ void journal_lock_ended(struct sm *sm, const struct omap_item *lock)
     if (sm_session_find(sm, &holder, &entry) &&
         session_record_decode(entry.value, &record) == RK_OK) {
         event.node = record.host.size > 0 ? record.host : record.node;
+        event.holder = record.name;
     }
     if (sm->journal.loss_cause != NULL || sm->cause == SM_CAUSE_EXPIRE) {
         event.action = JOURNAL_LOCK_LOST;

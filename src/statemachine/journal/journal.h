@@ -76,6 +76,7 @@
     X(MACHINE_DRAIN, "machine-drain", DRAIN, NODE)               \
     X(MACHINE_UNDRAIN, "machine-undrain", DRAIN, NODE)           \
     X(RESTORE, "restore", RESTORE, OPERATOR)                     \
+    X(RECOVER, "recover", RESTORE, OPERATOR)                     \
     X(MEMBER_ADD, "member-add", MEMBERSHIP, OPERATOR)            \
     X(MEMBER_PROMOTE, "member-promote", MEMBERSHIP, OPERATOR)    \
     X(MEMBER_REMOVE, "member-remove", MEMBERSHIP, OPERATOR)      \
@@ -131,9 +132,10 @@ struct journal_event {
     struct rk_bytes name; /* of the object */
     struct rk_bytes node; /* of an instance or a lock's holder; needs node:read, as does its `id` */
     struct rk_bytes id;   /* of an instance, session or ACL object; or a member's address */
-    struct rk_bytes cause; /* a code */
-    uint64_t numbers[2];   /* api/cluster/log_event.c shows their meaning for each action */
-    uint64_t wall_ms;      /* Unix time; when writing, 0 stands for that of the entry */
+    struct rk_bytes cause;  /* a code */
+    struct rk_bytes holder; /* the name of a lock's session; needs session:read */
+    uint64_t numbers[2];    /* api/cluster/log_event.c shows their meaning for each action */
+    uint64_t wall_ms;       /* Unix time; when writing, 0 stands for that of the entry */
     struct sm_author author;
     struct journal_place place; /* set by reading, and not encoded */
 };
@@ -144,6 +146,10 @@ struct journal_event journal_event_read(struct rk_reader *in);
 
 /* Returns the action that a command records if it changes anything, or JOURNAL_NO_ACTION. */
 enum journal_action journal_action_of(const struct sm_command *command);
+
+/* Records an event at the last applied index, for a tool that rewrites a stopped node's state. It needs this release's feature level. */
+struct sm;
+void journal_add_offline(struct sm *sm, const struct journal_event *event);
 
 struct journal_state {
     uint64_t began_ms; /* Unix time; 0: the journal has not begun */

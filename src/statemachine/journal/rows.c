@@ -38,6 +38,7 @@ void journal_event_write(struct rk_buf *out, const struct journal_event *event)
     text_write(out, event->node);
     text_write(out, event->id);
     text_write(out, event->cause);
+    text_write(out, event->holder);
     sm_author_encode(&event->author, out);
 }
 
@@ -54,6 +55,7 @@ struct journal_event journal_event_read(struct rk_reader *in)
     event.node = text_read(in);
     event.id = text_read(in);
     event.cause = text_read(in);
+    event.holder = text_read(in);
     in->has_failed |= sm_author_decode(in->rest, &event.author) != RK_OK;
     (void)rk_read_bytes(in, sm_author_size(&event.author));
     return event;

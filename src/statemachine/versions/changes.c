@@ -31,6 +31,12 @@ static uint32_t place_of(const struct search *search, uint64_t position)
     return low;
 }
 
+static void change_note_key(struct sm_change *change, const struct undo_record *record)
+{
+    *((record->bits & UNDO_DELETES) != 0 ? &change->deleted_key : &change->written_key) =
+        record->key;
+}
+
 static void change_widen(struct sm_change *change, const struct undo_record *record)
 {
     uint32_t folder_size = 0;
@@ -44,6 +50,7 @@ static void change_widen(struct sm_change *change, const struct undo_record *rec
     change->is_prefix = true;
     change->is_unrecorded |= (record->bits & UNDO_IS_PREFIX) != 0;
     change->keys_count++;
+    change_note_key(change, record);
 }
 
 static void change_insert(struct search *search, uint32_t at, const struct undo_record *record)
@@ -59,6 +66,7 @@ static void change_insert(struct search *search, uint32_t at, const struct undo_
         .wall_ms = record->wall_ms,
     };
 
+    change_note_key(&change, record);
     changelog_read_author(search->root, record, &change.author);
     if (!search->filter.accepts(search->filter.context, &change)) {
         return;

@@ -13,6 +13,8 @@ struct sm_change {
     bool is_unrecorded; /* it deleted a prefix that had too many keys to record or count them */
     uint8_t cause;      /* enum sm_cause */
     uint64_t keys_count;
+    struct rk_bytes deleted_key; /* one of each, if any */
+    struct rk_bytes written_key;
     raft_index index;  /* as in struct sm_version, like the next three */
     uint64_t position; /* the `after_position` of the next page is one less */
     uint64_t wall_ms;

@@ -5,6 +5,7 @@ import os
 import shlex
 import subprocess
 import tempfile
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from harness.cases import cases_in, run_cases, same
@@ -183,9 +184,10 @@ def play_locks(alice, bob):
     released = alice.lock("bank/released")
     alice.put(f"kv/bank/released?release={released}")
     alice.run(f"session destroy {released}")
-    bob.run(f"session destroy {alice.lock('shop/leader')} -m stuck")
-    alice.lock("bank/job")
+    bob.run(f"session destroy {alice.lock('shop/leader', Name='elected')} -m stuck")
+    alice.lock("bank/job", Name="nightly job")
     bob.run("kv delete bank/job -m hung")
+    same(alice.awaits("lock-break", "bank/job")["Detail"], "its key was deleted, held by nightly job")
     alice.lock("bank/cron", TTL="1s")
     same(alice.awaits("lock-lost", "bank/cron")["Cause"], "ttl_expired")
     return [
@@ -240,11 +242,13 @@ def check_filters(alice, events):
         f"--since {middle['Time']}"
     )
     same(alice.log("--since 12h"), events)
+    assert "the log begins at" in alice.notes and "may read" not in alice.notes, alice.notes
     same(json.loads(alice.run("log --limit 3 --json")), events[:3])
-    assert "older events follow" in alice.notes
+    assert "older events are not shown" in alice.notes
     same(len(alice.run("log --limit 0").splitlines()), len(events) + 1)
     for flags, status, text in [
         ("--kind keys", 1, "must be one or more of key,app"),
+        (f"--name {'a' * 4097}", 1, "longer than a key"),
         ("--since soon", 2, "an age such as 1h"),
         ("--since 1h --until 2h", 1, "later than since"),
         ("--until 1h --follow", 2, "--follow"),
@@ -254,6 +258,7 @@ def check_filters(alice, events):
     node, pages, cursor = alice.cluster.nodes[0], [], ""
     while cursor is not None:
         response = node.request("GET", f"/v1/log?limit=2&start-after={cursor}", token=alice.token)
+        same(response.headers.get("X-Raftkv-Warning"), None)
         pages += json.loads(response.body)["Events"]
         cursor = response.headers.get("X-Raftkv-Continue-After")
         alice.put("kv/bank/later", "x")
@@ -276,7 +281,8 @@ def check_team(team):
         },
     )
     same([e["Keys"] for e in events if e["Message"] == "bulk"], [3])
-    assert not any("Node" in e or " on " in e["Detail"] for e in events), events
+    assert not any("Node" in e or " on " in e["Detail"] or "elected" in e["Detail"] for e in events), events
+    assert "what the token may read" in team.notes, team.notes
 
 
 def test_every_member_tells_who_did_what():
@@ -322,6 +328,7 @@ def test_every_member_tells_who_did_what():
         )
         assert "shop/lost" not in json.dumps(events)
         assert "key events are complete since" in alice.notes, alice.notes
+        same(alice.log("--kind key --until 5"), [], "the changes of the backup")
 
 
 def test_follow_prints_each_event_once_across_an_election():
@@ -343,6 +350,48 @@ def test_follow_prints_each_event_once_across_an_election():
                 wait_for("the same events", lambda: printed() == user.log()[::-1], every_s=0.2)
             finally:
                 follower.terminate()
+
+
+def test_new_leader_repeats_no_outage():
+    with Cluster("raftkvd") as cluster, ThreadPoolExecutor(8) as pool:
+        wait_for_journal(cluster)
+        user = User(cluster)
+
+        def flip(number):
+            check = {"Name": "up", "ServiceID": "db", "Status": ["passing", "critical"][number % 2]}
+            body = {"Node": "far", "Address": "192.0.2.1", "Service": {"Service": "db"}, "Check": check}
+            user.put("catalog/register", body)
+
+        for number in range(8):
+            list(pool.map(flip, range(8)))
+            wait_for("the outages", lambda: user.log("--kind service"))
+            user.run("leader transfer")
+            wait_for("the new leader", lambda n=number: len(user.log("--kind leader")) >= n + 2)
+        for action in ["service-down", "service-up"]:
+            # The copy of an event has a later index, but the time of the original.
+            indexes = {}
+            for event in user.log("--kind service"):
+                if event["Action"] == action:
+                    indexes.setdefault(event["Time"], []).append(event["Index"])
+            leaders = {event["Index"] for event in user.log("--kind leader")}
+            same([found for found in indexes.values() if len(set(found)) > 1 and found[0] in leaders], [])
+
+
+def test_recovery_is_an_event():
+    with Cluster("raftkvd") as cluster:
+        wait_for_journal(cluster)
+        user, survivor = User(cluster), cluster.wait_for_leader()
+        user.run("kv put old/name x")
+        user.run("kv rename old/name new/name")
+        assert user.log("--kind key")[0]["Detail"].startswith("from old/name to new/name, index")
+        cluster_id = survivor.json("/v1/status/node")["cluster_id"]
+        for node in cluster.nodes:
+            node.kill()
+        subprocess.run(["raftkv", "recover", "--data-dir", survivor.data_dir, "--cluster-id", cluster_id],
+                       check=True, capture_output=True, timeout=300)
+        survivor.start()
+        same(user.awaits("recover", survivor.name)["Detail"], "members dropped: 2")
+        user.awaits("key-put", "old/name")
 
 
 def test_ordinary_work_adds_no_entries():
