@@ -357,24 +357,27 @@ def test_new_leader_repeats_no_outage():
         wait_for_journal(cluster)
         user = User(cluster)
 
-        def flip(number):
-            check = {"Name": "up", "ServiceID": "db", "Status": ["passing", "critical"][number % 2]}
-            body = {"Node": "far", "Address": "192.0.2.1", "Service": {"Service": "db"}, "Check": check}
-            user.put("catalog/register", body)
+        def register(name, status):
+            check = {"Name": name, "ServiceID": name, "Status": status}
+            body = {"Node": "far", "Address": "192.0.2.1", "Service": {"Service": name}, "Check": check}
+            same(leader.request("PUT", "/v1/catalog/register", body).status, 200)
 
-        for number in range(8):
-            list(pool.map(flip, range(8)))
-            wait_for("the outages", lambda: user.log("--kind service"))
+        names = []
+        for number in range(12):
+            leader = cluster.wait_for_leader()
+            names += [f"db{number}-{one}" for one in range(4)]
+            list(pool.map(register, names[-4:], ["passing"] * 4))
+            # In whichever order these arrive, each service fails once.
+            list(pool.map(register, sorted(names[-4:] * 2), ["critical", "passing"] * 4))
+            user.awaits("service-down", names[-1])
             user.run("leader transfer")
             wait_for("the new leader", lambda n=number: len(user.log("--kind leader")) >= n + 2)
-        for action in ["service-down", "service-up"]:
-            # The copy of an event has a later index, but the time of the original.
-            indexes = {}
-            for event in user.log("--kind service"):
-                if event["Action"] == action:
-                    indexes.setdefault(event["Time"], []).append(event["Index"])
-            leaders = {event["Index"] for event in user.log("--kind leader")}
-            same([found for found in indexes.values() if len(set(found)) > 1 and found[0] in leaders], [])
+
+        def failed():
+            return sorted(e["Name"] for e in user.log("--kind service") if e["Action"] == "service-down")
+
+        wait_for("all outages", lambda: set(failed()) == set(names))
+        same(failed(), sorted(names))
 
 
 def test_recovery_is_an_event():
