@@ -14,8 +14,8 @@
 #include "api/input.h"
 #include "api/methods.h"
 #include "api/paging.h"
-#include "api/quota_refusal.h"
 #include "api/read_options.h"
+#include "api/rejection.h"
 #include "api/request.h"
 #include "api/router.h"
 #include "api/warning.h"
@@ -433,37 +433,6 @@ static void fail(const struct api_call *call, enum rk_status status, enum error_
     seal(call, response);
 }
 
-/* True: it is answered. */
-static bool common_fault(const struct sm_result *result, struct http_response *response)
-{
-    if (result->reason == SM_DENIED) {
-        const bool is_gone =
-            error_code_of_text(403, rk_buf_bytes(&result->body)) == ERROR_TOKEN_NOT_FOUND;
-        answer_error(response, 403, is_gone ? ERROR_TOKEN_NOT_FOUND : ERROR_PERMISSION_DENIED, "");
-        rk_buf_append(&response->body, result->body.data, result->body.size);
-        return true;
-    }
-    if (result->reason == SM_QUOTA_EXCEEDED) {
-        quota_refusal_respond(result, response);
-        return true;
-    }
-    if (result->reason == SM_TOKEN_REUSED) {
-        answer_text(response, 422, "Idempotency-Key was used for another request");
-        return true;
-    }
-    if (result->reason == SM_VALIDATION_OUTDATED) {
-        answer_text(response, 429, "The schema or the source key kept changing during validation");
-        http_response_header_static(response, "Retry-After", "1");
-        return true;
-    }
-    if (result->reason == SM_TOO_MANY_TOKENS) {
-        answer_text(response, 429, "Too many Idempotency-Keys are remembered");
-        http_response_header_static(response, "Retry-After", "1");
-        return true;
-    }
-    return false;
-}
-
 enum { WRITE_TEXT_SIZE = 256 };
 
 /* The leader puts the details in the result, such as the limit. */
@@ -515,7 +484,7 @@ void api_finish_write(struct api_call *call, enum rk_status status, const struct
         fail(call, status, code, write_text(status, result, node, text), response);
         return;
     }
-    if (!common_fault(result, response)) {
+    if (!rejection_respond(result, response)) {
         call->route->finish_write(call, result, response);
     }
     seal(call, response);
