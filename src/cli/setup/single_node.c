@@ -29,7 +29,8 @@ enum { FILES_COUNT = RK_COUNT_OF(file_names) };
 static bool is_housekeeping(const json_t *command, uint32_t *history_configs_count)
 {
     static const char *const types[] = {"feature-level", "node-set",  "node-clear",
-                                        "history-trim",  "ttl-clock", "removal-clock"};
+                                        "history-trim",  "ttl-clock", "removal-clock",
+                                        "journal"};
     const struct rk_bytes type = reply_bytes(command, "type");
 
     for (size_t i = 0; i < RK_COUNT_OF(types); i++) {
