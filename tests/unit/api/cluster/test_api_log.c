@@ -274,14 +274,15 @@ START_TEST(command_has_a_fixed_encoding)
                                                          .node = bytes_of("b"),
                                                          .id = bytes_of("c"),
                                                          .cause = bytes_of("d"),
+                                                         .holder = bytes_of("e"),
                                                          .numbers = {4, 5},
                                                          .wall_ms = 3});
     ck_encoded(&(struct sm_command){.type = SM_COMMAND_JOURNAL,
                                     .journal = {1, 2, true, rk_buf_bytes(&events)}},
                "96010100"
                "01000000000000000200000000000000"
-               "3600030000000000000004000000000000000500000000000000"
-               "010061010062010063010064000000000000",
+               "3700030000000000000004000000000000000500000000000000"
+               "010061010062010063010064010065000000000000",
                &bytes);
     for (uint32_t size = 8; size <= bytes.size; size++) {
         ck_assert((sm_command_decode((struct rk_bytes){bytes.data, size}, &decoded) == RK_OK) ==
