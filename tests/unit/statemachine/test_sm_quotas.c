@@ -27,9 +27,9 @@ static enum sm_reason apply(struct sm_command command)
 
 static enum sm_reason limit(const char *prefix, uint64_t max_size, uint64_t max_keys)
 {
-    return apply((struct sm_command){.type = max_size + max_keys > 0 ? SM_COMMAND_QUOTA_SET
-                                                                     : SM_COMMAND_QUOTA_DELETE,
-                                     .quota = {bytes_of(prefix), max_size, max_keys}});
+    return apply((struct sm_command){
+        .type = max_size + max_keys > 0 ? SM_COMMAND_QUOTA_SET : SM_COMMAND_QUOTA_DELETE,
+        .quota = {.prefix = bytes_of(prefix), .max_size = max_size, .max_keys = max_keys}});
 }
 
 static struct sm_command put(const char *key, uint32_t size)
@@ -88,7 +88,9 @@ static struct omap_total total_of(const struct sm *of, const char *prefix)
 
 START_TEST(commands_have_a_fixed_encoding)
 {
-    struct sm_command command = {.type = SM_COMMAND_QUOTA_SET, .quota = {bytes_of("a/"), 0x102, 3}};
+    struct sm_command command = {
+        .type = SM_COMMAND_QUOTA_SET,
+        .quota = {.prefix = bytes_of("a/"), .max_size = 0x102, .max_keys = 3}};
     struct rk_buf buf;
 
     rk_buf_init(&buf, RK_COMMAND_SIZE_MAX);
