@@ -33,6 +33,8 @@ PKG_CHECK_MODULES([GNUTLS], [gnutls >= 3.7])
 dnl src/tls is in the archive that every program links.
 CPPFLAGS="$CPPFLAGS $GNUTLS_CFLAGS $CURL_CFLAGS"
 LIBS="$LIBS $GNUTLS_LIBS $CURL_LIBS"
+PKG_CHECK_MODULES([LDNS], [ldns >= 1.8])
+CPPFLAGS="$CPPFLAGS $LDNS_CFLAGS"
 PKG_CHECK_MODULES([JANSSON], [jansson >= 2.13])
 PKG_CHECK_MODULES([YAML], [yaml-0.1 >= 0.2.5])
 dnl libunistring has no pkg-config module. GnuTLS already loads it into every program.
