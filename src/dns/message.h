@@ -1,8 +1,7 @@
 /* message.h -- parses DNS queries and builds responses (RFC 1035, 6891) in the caller's memory.
  *
- * ldns is not used because it allocates for each name and record, which costs more than serving the whole
- * query.
- * Pure: no socket, no allocation. Thread: any. */
+ * The parser uses ldns. The writer does not, because it must stop at the client's size limit.
+ * Pure: no socket, and nothing to free. Thread: any. */
 #ifndef RK_DNS_MESSAGE_H
 #define RK_DNS_MESSAGE_H
 

@@ -1,169 +1,115 @@
-#include "base/le.h"
 #include "dns/message.h"
 
+/* After <stdbool.h>, or ldns defines `bool` as `signed char`. */
+#include <ldns/ldns.h>
+
 enum {
-    CLASS_ANY = 255,
-    RECORDS_MAX = 16, /* per query; only the OPT record is used */
+    QUESTION_FIELDS_SIZE = 4, /* type and class */
+    RECORDS_MAX = 16,         /* per query; only the OPT record is used */
 };
 
-struct reader {
-    struct rk_bytes rest;
-    bool is_bad;
-};
-
-static uint16_t take_u16(struct reader *reader)
+/* Advances *offset past a name. Returns its uncompressed size, or 0 if it is malformed. */
+static size_t skip_name(struct rk_bytes message, size_t *offset)
 {
-    if (reader->rest.size < 2) {
-        reader->is_bad = true;
-        reader->rest.size = 0;
+    ldns_rdf *name = NULL;
+
+    if (ldns_wire2dname(&name, message.data, message.size, offset) != LDNS_STATUS_OK) {
         return 0;
     }
-    const uint16_t value = (uint16_t)(reader->rest.data[0] << 8 | reader->rest.data[1]);
-    reader->rest.data += 2;
-    reader->rest.size -= 2;
-    return value;
+    const size_t size = ldns_rdf_size(name);
+    ldns_rdf_deep_free(name);
+    return size;
 }
 
-static void skip(struct reader *reader, uint32_t size)
+/* Returns the size of the name, or 0 if it is malformed or compressed. */
+static uint32_t read_labels(struct rk_bytes name, struct dns_labels *ret)
 {
-    if (reader->rest.size < size) {
-        reader->is_bad = true;
-        size = reader->rest.size;
+    size_t end = 0;
+    const size_t size = skip_name(name, &end);
+
+    ret->count = 0;
+    if (size == 0 || size != end) {
+        return 0;
     }
-    reader->rest.data += size;
-    reader->rest.size -= size;
-}
-
-/* Returns the next label, which is empty at the end of the name. Rejects compression pointers. */
-static struct rk_bytes take_label(struct reader *reader)
-{
-    struct rk_bytes label = {.data = reader->rest.data};
-    const uint32_t size = reader->rest.size > 0 ? reader->rest.data[0] : 0;
-
-    skip(reader, 1);
-    if (size > DNS_LABEL_SIZE_MAX) {
-        reader->is_bad = true;
-        return label;
+    for (const uint8_t *at = name.data; *at != 0; at += 1 + *at) {
+        ret->items[ret->count++] = (struct rk_bytes){.data = at + 1, .size = *at};
     }
-    label.data = reader->rest.data;
-    skip(reader, size);
-    label.size = reader->is_bad ? 0 : size;
-    return label;
-}
-
-static void take_name(struct reader *reader, struct dns_labels *labels)
-{
-    const uint8_t *begin = reader->rest.data;
-
-    for (struct rk_bytes label = take_label(reader); label.size > 0; label = take_label(reader)) {
-        if (labels->count == DNS_LABELS_MAX) {
-            reader->is_bad = true;
-            return;
-        }
-        labels->items[labels->count++] = label;
-    }
-    reader->is_bad |= reader->rest.data - begin > DNS_NAME_SIZE_MAX;
+    return (uint32_t)size;
 }
 
 bool dns_labels_read(struct rk_bytes name, struct dns_labels *ret)
 {
-    struct reader reader = {.rest = name};
-
-    ret->count = 0;
-    take_name(&reader, ret);
-    return !reader.is_bad;
+    return read_labels(name, ret) > 0;
 }
 
-/* Skips a record's name, which may end in a compression pointer. */
-static void skip_name(struct reader *reader)
+static bool read_question(struct rk_bytes message, struct dns_query *query)
 {
-    while (reader->rest.size > 0 && !reader->is_bad) {
-        const uint8_t size = reader->rest.data[0];
-        if (size > DNS_LABEL_SIZE_MAX) {
-            skip(reader, 2);
-            return;
-        }
-        skip(reader, size + 1U);
-        if (size == 0) {
-            return;
-        }
-    }
-    reader->is_bad = true;
-}
+    const struct rk_bytes rest = {.data = message.data + DNS_HEADER_SIZE,
+                                  .size = message.size - DNS_HEADER_SIZE};
+    const uint32_t size = read_labels(rest, &query->labels);
 
-/* Parses an OPT record. Its class field holds the UDP size and its TTL the version (RFC 6891). */
-static void take_edns(struct reader *reader, struct dns_query *query)
-{
-    const uint16_t size = take_u16(reader);
-    const uint16_t version = take_u16(reader) & 0xff;
-
-    (void)take_u16(reader);
-    reader->is_bad |= query->has_edns; /* a second OPT record is an error */
-    query->has_edns = true;
-    query->udp_size = size < DNS_UDP_SIZE ? DNS_UDP_SIZE : size;
-    if (version != 0) {
-        query->fault = DNS_BAD_VERSION;
-    }
-}
-
-static void take_records(struct reader *reader, struct dns_query *query, uint32_t count)
-{
-    for (uint32_t i = 0; i < count && !reader->is_bad; i++) {
-        skip_name(reader);
-        if (take_u16(reader) == DNS_OPT) {
-            take_edns(reader, query);
-        } else {
-            skip(reader, DNS_RECORD_HEADER_SIZE - 4);
-        }
-        skip(reader, take_u16(reader));
-    }
-}
-
-static void read_question(struct reader *reader, struct dns_query *query)
-{
-    const uint8_t *begin = reader->rest.data;
-
-    take_name(reader, &query->labels);
-    query->type = take_u16(reader);
-    const uint16_t class = take_u16(reader);
-    if (reader->is_bad) {
+    if (size == 0 || size + QUESTION_FIELDS_SIZE > rest.size) {
         query->labels.count = 0;
-        return;
+        return false;
     }
-    query->question =
-        (struct rk_bytes){.data = begin, .size = (uint32_t)(reader->rest.data - begin)};
-    if (class != DNS_CLASS_IN && class != CLASS_ANY) {
+    query->question = (struct rk_bytes){.data = rest.data, .size = size + QUESTION_FIELDS_SIZE};
+    query->type = ldns_read_uint16(rest.data + size);
+    const uint16_t class = ldns_read_uint16(rest.data + size + 2);
+    if (class != LDNS_RR_CLASS_IN && class != LDNS_RR_CLASS_ANY) {
         query->fault = DNS_REFUSED;
     } else if (query->type == DNS_AXFR) {
         query->fault = DNS_NOT_IMPLEMENTED;
     }
+    return true;
+}
+
+/* Skips the data of each record: ldns_wire2rr() would allocate for each field, and a record can have 65,000. */
+static bool read_records(struct rk_bytes message, uint32_t count, struct dns_query *query)
+{
+    size_t offset = DNS_HEADER_SIZE + query->question.size;
+
+    for (uint32_t i = 0; i < count; i++) {
+        if (skip_name(message, &offset) == 0 || offset + DNS_RECORD_HEADER_SIZE > message.size) {
+            return false;
+        }
+        const uint8_t *header = message.data + offset;
+        offset += (size_t)DNS_RECORD_HEADER_SIZE + ldns_read_uint16(header + 8);
+        if (ldns_read_uint16(header) != DNS_OPT) {
+            continue;
+        }
+        if (query->has_edns) {
+            return false;
+        }
+        /* The class field holds the UDP size, and the TTL's second byte the version (RFC 6891). */
+        const uint16_t size = ldns_read_uint16(header + 2);
+        query->has_edns = true;
+        query->udp_size = size < DNS_UDP_SIZE ? DNS_UDP_SIZE : size;
+        if (header[5] != 0) {
+            query->fault = DNS_BAD_VERSION;
+        }
+    }
+    return offset <= message.size;
 }
 
 bool dns_query_read(struct rk_bytes message, struct dns_query *ret)
 {
-    struct reader reader = {.rest = message};
+    const uint8_t *header = message.data;
 
-    *ret = (struct dns_query){.id = take_u16(&reader), .udp_size = DNS_UDP_SIZE};
-    const uint16_t flags = take_u16(&reader);
-    const uint32_t questions = take_u16(&reader);
-    const uint32_t answers = take_u16(&reader);
-    const uint32_t others = (uint32_t)take_u16(&reader) + take_u16(&reader);
-    if (reader.is_bad || (flags & 0x8000) != 0) {
+    if (message.size < DNS_HEADER_SIZE || LDNS_QR_WIRE(header) != 0) {
         return false;
     }
-    ret->wants_recursion = (flags & 0x0100) != 0;
-    ret->opcode = flags >> 11 & 0x0f;
-    if (ret->opcode != 0) {
+    *ret = (struct dns_query){
+        .id = LDNS_ID_WIRE(header),
+        .opcode = LDNS_OPCODE_WIRE(header),
+        .wants_recursion = LDNS_RD_WIRE(header) != 0,
+        .udp_size = DNS_UDP_SIZE,
+    };
+    const uint32_t records_count =
+        (uint32_t)LDNS_ANCOUNT(header) + LDNS_NSCOUNT(header) + LDNS_ARCOUNT(header);
+    if (ret->opcode != LDNS_PACKET_QUERY) {
         ret->fault = DNS_NOT_IMPLEMENTED;
-        return true;
-    }
-    if (questions == 1 && answers + others <= RECORDS_MAX) {
-        read_question(&reader, ret);
-        take_records(&reader, ret, answers + others);
-    } else {
-        reader.is_bad = true;
-    }
-    if (reader.is_bad) {
+    } else if (LDNS_QDCOUNT(header) != 1 || records_count > RECORDS_MAX ||
+               !read_question(message, ret) || !read_records(message, records_count, ret)) {
         ret->fault = DNS_BAD_FORMAT;
     }
     return true;

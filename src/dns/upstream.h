@@ -1,6 +1,6 @@
 /* upstream.h -- the messages exchanged with a recursive DNS server: an address query and its response.
  *
- * Pure: no socket, no allocation. Thread: any.
+ * Pure: no socket, and nothing to free. Thread: any.
  */
 #ifndef RK_DNS_UPSTREAM_H
 #define RK_DNS_UPSTREAM_H

@@ -89,11 +89,37 @@ START_TEST(fault_is_named)
 }
 END_TEST
 
+/* The response repeats the question, and the labels point into it. */
+START_TEST(compressed_name_is_rejected)
+{
+    static const uint8_t name[] = {1, 'a', 0xc0, 4, 1, 'b', 0};
+    struct dns_labels labels;
+
+    ck_assert(!dns_labels_read((struct rk_bytes){.data = name, .size = sizeof(name)}, &labels));
+}
+END_TEST
+
+START_TEST(longest_name_has_127_labels)
+{
+    uint8_t name[DNS_NAME_SIZE_MAX + 2] = {0};
+    const struct rk_bytes bytes = {.data = name, .size = sizeof(name)};
+    struct dns_labels labels;
+
+    memset(name, 1, DNS_NAME_SIZE_MAX - 1);
+    ck_assert(dns_labels_read(bytes, &labels));
+    ck_assert_uint_eq(labels.count, DNS_LABELS_MAX);
+    memset(name, 1, DNS_NAME_SIZE_MAX + 1);
+    ck_assert(!dns_labels_read(bytes, &labels));
+}
+END_TEST
+
 TEST_SUITE(dns_query)
 {
     tcase_add_test(tcase, question_is_read);
     tcase_add_test(tcase, sender_that_says_nothing_takes_512_bytes);
     tcase_add_test(tcase, answer_gets_no_answer);
     tcase_add_test(tcase, message_that_ends_early_is_a_fault);
+    tcase_add_test(tcase, compressed_name_is_rejected);
+    tcase_add_test(tcase, longest_name_has_127_labels);
     tcase_add_loop_test(tcase, fault_is_named, 0, sizeof(faults) / sizeof(faults[0]));
 }

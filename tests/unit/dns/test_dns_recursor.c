@@ -46,6 +46,10 @@ static const struct {
     /* A pointer to itself, and an address of the wrong size. */
     {BYTES(REPLY(OK, "\1") QUESTION A("\xc0\x20", "\7")), DNS_UPSTREAM_FAILED, 0, 0},
     {BYTES(REPLY(OK, "\1") QUESTION ASKED "\0\1\0\1\0\0\0\0\0\1" "x"), DNS_UPSTREAM_FAILED, 0, 0},
+    {BYTES(REPLY(OK, "\1") QUESTION ASKED "\0\1\0\1\0\0\0\0\0\5" "xxxxx"), DNS_UPSTREAM_FAILED, 0, 0},
+    /* An address and an alias without data. */
+    {BYTES(REPLY(OK, "\1") QUESTION ASKED "\0\1\0\1\0\0\0\0\0\0"), DNS_UPSTREAM_FAILED, 0, 0},
+    {BYTES(REPLY(OK, "\1") QUESTION CNAME(ASKED, "\0", "")), DNS_UPSTREAM_FAILED, 0, 0},
     /* Another ID, a query, another name, another type. */
     {BYTES("id" OK "\0\1\0\0\0\0\0\0" QUESTION), DNS_UPSTREAM_UNRELATED, 0, 0},
     {BYTES(REPLY("\1\0", "\0") QUESTION), DNS_UPSTREAM_UNRELATED, 0, 0},
