@@ -43,6 +43,12 @@ else
     SLOW=1
 fi
 
+# COMMAND | input_has [GREP_OPTIONS] PATTERN. `grep -q` would exit at the first match, and the command's next write would
+# then fail the pipeline.
+input_has() {
+    [ "$(grep -c "$@")" -gt 0 ]
+}
+
 is_benchmark() {
     [ -n "${RK_BENCH:-}" ]
 }
@@ -619,7 +625,7 @@ checksums_are_equal() {
     local i
     for i in "${!PID[@]}"; do
         node_checksum "$i"
-    done | sort -u | wc -l | grep -qx 1
+    done | sort -u | wc -l | input_has -x 1
 }
 
 # acknowledged_are PREFIX COUNT: succeeds once at least COUNT writes are acknowledged.

@@ -21,7 +21,7 @@ cluster_new 1 --acl on --acl-insecure-peers yes --acl-initial-token-file "$WORK/
 cluster_start
 RAFTKV_ADDR=$(url 1)
 export RAFTKV_ADDR RAFTKV_TOKEN=$SECRET
-"$RAFTKV" acl token read | grep -q 'global-management.*Initial Management Token' || fail "no initial token"
+"$RAFTKV" acl token read | input_has 'global-management.*Initial Management Token' || fail "no initial token"
 http PUT "$(url 1)/v1/acl/bootstrap?insecure-peers"
 expect_status 403
 

@@ -152,7 +152,7 @@ for round in 1 2; do
     "500 new$round 0") undone_count=$((undone_count + 1)) ;;
     *) fail "round $round: answer $status '$(cat "$WORK/said")', color $color, $bulk of 24 values" ;;
     esac
-    [ "$status $color" != '500 old' ] || grep -q 'outcome unknown' "$WORK/said" ||
+    [ "$status $color" != '500 old' ] || input_has 'outcome unknown' "$WORK/said" ||
         fail "restored, and said not to be: $(cat "$WORK/said")"
     put "$LEADER" between "$round" # writes are taken again
     node_start "$victim"

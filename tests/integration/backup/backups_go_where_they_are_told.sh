@@ -44,7 +44,7 @@ grep -q "Is a directory" "$WORK/err" || fail "$(cat "$WORK/err")"
 
 "$raftkv" snapshot verify - <"$WORK/dash" >/dev/null || fail "verify standard input"
 # shellcheck disable=SC2002 # a pipe is what is tried
-cat "$WORK/dash" | "$raftkv" snapshot inspect /dev/stdin | grep -q '^keys  *1$' || fail "inspect a pipe"
+cat "$WORK/dash" | "$raftkv" snapshot inspect /dev/stdin | input_has '^keys  *1$' || fail "inspect a pipe"
 "$raftkv" kv put a 2 || fail "put"
 # shellcheck disable=SC2002
 cat "$WORK/dash" | "$raftkv" snapshot restore - >/dev/null || fail "restore from a pipe"

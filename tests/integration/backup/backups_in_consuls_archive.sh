@@ -30,7 +30,7 @@ expect_start 2 Go-http-client/1.1 meta.json
 expect_start 2 curl/8.0 RKSN
 expect_start 2 '' RKSN
 expect_start 3 Go-http-client/1.1 RKSN
-"$raftkv" snapshot inspect "$WORK/wrapped" | grep -q '^keys  *2$' || fail "inspect"
+"$raftkv" snapshot inspect "$WORK/wrapped" | input_has '^keys  *2$' || fail "inspect"
 
 # These are the checks that `consul snapshot save` makes.
 mkdir "$WORK/files"

@@ -204,7 +204,7 @@ if built 'snapshot save'; then
 fi
 if built 'snapshot restore'; then
     prints "kv put after the backup" '' kv put later x
-    "$raftkv" snapshot restore "$WORK/backup" 2>&1 | grep -q 'to undo this, restore /' || fail "no restore"
+    "$raftkv" snapshot restore "$WORK/backup" 2>&1 | input_has 'to undo this, restore /' || fail "no restore"
     says "snapshot restore takes back what came later" 1 "no such key: later" kv get later
 fi
 if built 'inspect --data-dir'; then

@@ -53,7 +53,7 @@ summary | diff "$definitions/expected" - || fail "the registrations differ from 
 # Loading the files again keeps the status of a check that is defined outside its service.
 fetch 1 '/v1/agent/check/pass/cache-warm?node=h' -X PUT
 says 0 'replaces the definition of "repeated-2"' register --file "$definitions/consul.d"
-summary | grep -q '"cache-warm".*"passing"' || fail "$(summary)"
+summary | input_has '"cache-warm".*"passing"' || fail "$(summary)"
 
 says 0 'Deregistered check disk' deregister --file "$definitions/consul.d"
 [ -z "$(summary)" ] || fail "still registered: $(summary)"

@@ -32,7 +32,7 @@ job_end() {
 
 # job_is_listed JOB: `raftkv locks` shows the job as a holder or a waiter.
 job_is_listed() {
-    raftkv locks | grep -q "pid ${JOBS[$1]}\$"
+    raftkv locks | input_has "pid ${JOBS[$1]}\$"
 }
 
 job_queue() {

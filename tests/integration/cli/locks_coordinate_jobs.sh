@@ -176,7 +176,7 @@ wait_for 20 "the service" test -s "$WORK/worker"
 job_start standby service
 # shellcheck disable=SC2317 # wait_for calls it
 has_session() {
-    raftkv session list | grep -q "pid ${JOBS[$1]}\b"
+    raftkv session list | input_has "pid ${JOBS[$1]}\b"
 }
 wait_for 20 "the standby" has_session standby
 kill -USR1 "$service" "${JOBS[standby]}"

@@ -6,7 +6,7 @@
 
 # shellcheck disable=SC2317 # wait_for calls it
 others_say_why() {
-    cat "$WORK/n1.log" "$WORK/n2.log" | grep -q 'election.timeout.differs'
+    cat "$WORK/n1.log" "$WORK/n2.log" | input_has 'election.timeout.differs'
 }
 
 cluster_new 3

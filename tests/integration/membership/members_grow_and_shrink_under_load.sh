@@ -19,7 +19,7 @@ for i in 2 3 4 5; do
     if [ "$i" = 5 ]; then # once as an operator does it
         "$RK_BUILD/raftkv" member add n5 "${PEER[5]}" --addr "$(url 4)" --timeout 120s \
             >"$WORK/add" 2>&1 || fail "raftkv member add: $(cat "$WORK/add")"
-        tail -n 1 "$WORK/add" | grep -qx 'n5 votes' || fail "no vote in: $(cat "$WORK/add")"
+        tail -n 1 "$WORK/add" | input_has -x 'n5 votes' || fail "no vote in: $(cat "$WORK/add")"
     else
         member_add "$i" $((i - 1))
     fi

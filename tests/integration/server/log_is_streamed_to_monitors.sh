@@ -25,7 +25,7 @@ monitor() {
 # ends_with NAME TEXT
 ends_with() {
     wait "${reader[$1]}" || fail "the monitor $1 did not end cleanly"
-    tail -n 1 "$WORK/$1" | grep -q "monitor_ended.*$2" || fail "$1 ends with: $(tail -n 1 "$WORK/$1")"
+    tail -n 1 "$WORK/$1" | input_has "monitor_ended.*$2" || fail "$1 ends with: $(tail -n 1 "$WORK/$1")"
 }
 
 # shellcheck disable=SC2317 # called by wait_for

@@ -21,7 +21,7 @@ offered_are() {
 
 # shellcheck disable=SC2317 # wait_for calls it
 is_beating() {
-    fetch 1 /v1/health/state/passing | grep -q "service:$1:heartbeat"
+    fetch 1 /v1/health/state/passing | input_has "service:$1:heartbeat"
 }
 
 held_services() {

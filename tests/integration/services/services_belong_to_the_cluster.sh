@@ -78,7 +78,7 @@ lists 1 job ""
 registers 1 web h3 critical
 curl -sf --noproxy '*' -o "$WORK/backup" "$(url 1)/v1/snapshot" || fail "no backup"
 registers 1 web h3 passing
-"$RK_BUILD/raftkv" snapshot inspect "$WORK/backup" | grep -qx 'services        4' || fail "not 4 services in it"
+"$RK_BUILD/raftkv" snapshot inspect "$WORK/backup" | input_has -x 'services        4' || fail "not 4 services in it"
 for i in 1 2 3; do
     node_stop "$i"
 done

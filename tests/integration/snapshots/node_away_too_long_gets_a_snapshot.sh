@@ -32,7 +32,7 @@ files=$(find "$WORK/d$LEADER/snapshots" -name '*.rks' | wc -l)
 if [ "$files" -lt 1 ] || [ "$files" -gt 4 ]; then
     fail "$files snapshots in the leader's directory"
 fi
-! find "$WORK"/d*/snapshots -name '*.part' | grep -q . || fail "a part was left"
+! find "$WORK"/d*/snapshots -name '*.part' | input_has . || fail "a part was left"
 
 # All of it comes back from snapshots and what the logs still hold.
 nodes_kill 1 2 3 4

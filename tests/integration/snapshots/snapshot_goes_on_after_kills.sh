@@ -20,7 +20,7 @@ fill() {
     done
 }
 some_arrived() {
-    find "$WORK/d$1/snapshots" -name 'received-*.part' -size +2000k | grep -q .
+    find "$WORK/d$1/snapshots" -name 'received-*.part' -size +2000k | input_has .
 }
 leader_wait
 fill 1
@@ -70,5 +70,5 @@ wait_for 40 "node $away finds the damage" log_says "$away" event=not_received
 wait_for 60 "node $away ready" node_is_ready "$away"
 wait_for 20 "all nodes at the same index" nodes_are_level
 wait_for 10 "all nodes hold the same bytes" checksums_are_equal
-! find "$WORK"/d*/snapshots -name '*.part' | grep -q . || fail "a part was left"
+! find "$WORK"/d*/snapshots -name '*.part' | input_has . || fail "a part was left"
 finish

@@ -109,7 +109,7 @@ put 1 read-only 7
 node_start 3
 node_wait 3
 [ "$ENDED" = 1 ] || fail "the start on a read-only disk ended with $ENDED"
-tail -n 1 "$WORK/n3.log" | grep -q '^raftkvd: ' || fail "no line that says why"
+tail -n 1 "$WORK/n3.log" | input_has '^raftkvd: ' || fail "no line that says why"
 note "$(tail -n 1 "$WORK/n3.log" | sed "s|$WORK|DIR|g")"
 umount "$disk" || fail "umount"
 mount -o loop "$WORK/image" "$disk" || fail "mount"
