@@ -126,7 +126,7 @@ struct dns_endpoints dns_cache_get(struct dns_cache *cache, const struct dns_cat
     const struct dns_cache_key key = {.name = service,
                                       .variant = tag,
                                       .service_index =
-                                          catalog->service_index(catalog->context, service)};
+                                          catalog->service_index(catalog->context, service, tag)};
 
     if (key.service_index == 0) {
         return (struct dns_endpoints){.all = NULL, .count = 0};

@@ -63,7 +63,7 @@ struct dns_catalog {
     bool (*hold)(void *context);
     void (*release)(void *context);
     /* Returns an index that changes whenever the result of instances() does, or 0 without instances. */
-    uint64_t (*service_index)(void *context, struct rk_bytes service);
+    uint64_t (*service_index)(void *context, struct rk_bytes service, struct rk_bytes tag);
     /* Calls `take` for up to DNS_SERVICE_INSTANCES_MAX healthy instances. A non-empty `tag` filters them. */
     void (*instances)(void *context, struct rk_bytes service, struct rk_bytes tag,
                       void (*take)(void *of, const struct dns_instance *instance), void *of);

@@ -56,9 +56,10 @@ static void zone_instances(void *context, struct rk_bytes service, struct rk_byt
     }
 }
 
-static uint64_t zone_service_index(void *context, struct rk_bytes service)
+static uint64_t zone_service_index(void *context, struct rk_bytes service, struct rk_bytes tag)
 {
     (void)context;
+    (void)tag;
     return rk_bytes_equal_text(service, "many") ? zone_many : 1;
 }
 

@@ -13,8 +13,9 @@ static uint32_t walks;
 static uint32_t instances_count;
 static const char *address;
 
-static uint64_t service_index(void *context, struct rk_bytes service)
+static uint64_t service_index(void *context, struct rk_bytes service, struct rk_bytes tag)
 {
+    (void)tag;
     (void)context;
     (void)service;
     return index_now;
