@@ -1,4 +1,5 @@
-/* catalog.h -- the interface for DNS lookups, which src/server implements on the node's local state.
+/* catalog.h -- the interface for DNS lookups, which a member implements on its local state, and the proxy on what
+ * it has fetched from a member.
  * Service, tag and node names are passed in lower case and matched case-insensitively.
  *
  * Thread: the DNS server's. Returned data is valid until release(). */
@@ -56,6 +57,12 @@ struct dns_prepared {
     uint32_t ttl_s;
 };
 
+/* What a catalog that fetches its data lacks for a query. */
+struct dns_gaps {
+    bool is_missing; /* a lookup has reported nothing, although the name may exist */
+    bool is_pending; /* newer data is on its way */
+};
+
 struct dns_catalog {
     void *context;
     const char *datacenter;
@@ -77,10 +84,13 @@ struct dns_catalog {
     bool (*node)(void *context, struct rk_bytes name, struct dns_node *ret);
     /* Finds the next healthy member by name, or the first if `after` is empty. Returns false at the end. */
     bool (*member_after)(void *context, struct rk_bytes after, struct dns_node *ret);
-    /* A node with this IP address, or else a service with an instance that was registered with it. */
+    /* A node with this IP address, or else a service with an instance that was registered with it. If this is NULL,
+     * reverse lookups are refused. */
     struct dns_owner (*owner_of)(void *context, struct rk_bytes address);
     /* Called for a query that gets NXDOMAIN. May be NULL. */
     void (*on_missing)(void *context, const struct dns_name *name);
+    /* Returns the gaps of hold(), and of the lookups since the last call. NULL if the catalog has all data. */
+    struct dns_gaps (*take_gaps)(void *context);
     /* Does a slice of background work; the catalog is not held. Returns true if more is left. May be NULL. */
     bool (*maintain)(void *context);
     bool (*next_text)(struct rk_bytes *list, struct rk_bytes *ret);

@@ -1,7 +1,7 @@
 #include "dns/datagrams.h"
 
 #include "base/clock.h"
-#include "dns/recursor.h"
+#include "dns/deferred.h"
 
 /* Makes the kernel report each query's destination address. Only a wildcard socket needs this. */
 static bool destinations_ask(int socket)
@@ -74,12 +74,11 @@ static void deliver(struct dns_client *client, struct rk_bytes response)
     (void)sendmsg(all->socket, &message, MSG_DONTWAIT);
 }
 
-/* Returns true if the recursor will complete and send this response. */
-static bool defer(struct dns_datagrams *all, const struct msghdr *response)
+/* Returns true if a better response will be sent later. */
+static bool defer(struct dns_datagrams *all, struct rk_bytes question,
+                  const struct msghdr *response)
 {
-    const struct dns_resolver *resolver = all->resolver;
-
-    if (resolver->unresolved.type == 0 || resolver->recursor == NULL) {
+    if (all->resolver->unresolved.type == 0 && !all->resolver->is_provisional) {
         return false;
     }
     struct dns_client client = {.deliver = deliver,
@@ -89,8 +88,7 @@ static bool defer(struct dns_datagrams *all, const struct msghdr *response)
     memcpy(&client.peer, response->msg_name, client.peer_size);
     rk_bytes_copy(client.control, (struct rk_bytes){.data = response->msg_control,
                                                     .size = (uint32_t)client.control_size});
-    return dns_recursor_start(resolver->recursor, &resolver->unresolved, &client,
-                              rk_monotonic_ms());
+    return dns_defer(all->resolver, question, true, &client, rk_monotonic_ms());
 }
 
 /* Builds the responses in query order, skipping dropped and deferred queries. Returns their number. */
@@ -111,7 +109,7 @@ static uint32_t answer_all(struct dns_datagrams *all, uint32_t count)
                                 .msg_iov = &all->out_parts[answers],
                                 .msg_iovlen = 1};
             source_set(&all->out[answers].msg_hdr, &all->in[i].msg_hdr);
-            answers += !defer(all, &all->out[answers].msg_hdr);
+            answers += !defer(all, question, &all->out[answers].msg_hdr);
         }
     }
     return answers;

@@ -172,6 +172,19 @@ static void add_target_addresses(struct dns_lookup *lookup)
 
 /* ---- the response ---- */
 
+/* Returns whether data was missing since the last call. */
+static bool gaps_take(struct dns_resolver *resolver)
+{
+    const struct dns_catalog *catalog = resolver->catalog;
+
+    if (catalog->take_gaps == NULL) {
+        return false;
+    }
+    const struct dns_gaps gaps = catalog->take_gaps(catalog->context);
+    resolver->is_provisional |= gaps.is_pending;
+    return gaps.is_missing;
+}
+
 static enum dns_code look_up(struct dns_lookup *lookup, const struct dns_name *name)
 {
     struct dns_answer *answer = &lookup->answer;
@@ -181,14 +194,13 @@ static enum dns_code look_up(struct dns_lookup *lookup, const struct dns_name *n
     if (code == DNS_NO_NAME && catalog->on_missing != NULL) {
         catalog->on_missing(catalog->context, name);
     }
-    if (lookup->alias.size > 0 && lookup->type != DNS_CNAME) {
-        if (!follow_aliases(lookup)) {
-            dns_answer_clear(answer);
-            return DNS_FAILED;
-        }
-        if (lookup->alias.size > 0) {
-            note_unresolved(lookup);
-        }
+    const bool follows = lookup->alias.size > 0 && lookup->type != DNS_CNAME;
+    if ((follows && !follow_aliases(lookup)) || gaps_take(lookup->resolver)) {
+        dns_answer_clear(answer);
+        return DNS_FAILED;
+    }
+    if (follows && lookup->alias.size > 0) {
+        note_unresolved(lookup);
     }
     /* The SOA record of .consul says nothing about a reverse name (RFC 2308 3). */
     if (name->is_in_zone && code != DNS_FAILED && answer->counts[DNS_ANSWERS] == 0 &&
@@ -215,6 +227,7 @@ uint32_t dns_resolve(struct dns_resolver *resolver, struct rk_bytes message, boo
     struct dns_name name;
 
     resolver->unresolved.type = 0;
+    resolver->is_provisional = false;
     if (!dns_query_read(message, &query)) {
         return 0;
     }
@@ -224,6 +237,11 @@ uint32_t dns_resolve(struct dns_resolver *resolver, struct rk_bytes message, boo
         return dns_answer_end(&lookup.answer, query.fault);
     }
     dns_name_read(&query.labels, resolver->catalog->datacenter, &name);
-    const bool is_known = resolver->is_ready || name.kind == DNS_NAME_FOREIGN;
-    return dns_answer_end(&lookup.answer, is_known ? look_up(&lookup, &name) : DNS_FAILED);
+    if (name.kind == DNS_NAME_FOREIGN ||
+        (!name.is_in_zone && resolver->catalog->owner_of == NULL)) {
+        return dns_answer_end(&lookup.answer, DNS_REFUSED);
+    }
+    const enum dns_code code = resolver->is_ready ? look_up(&lookup, &name) : DNS_FAILED;
+    (void)gaps_take(resolver); /* additional records are worth waiting for, but not an error */
+    return dns_answer_end(&lookup.answer, code);
 }

@@ -22,6 +22,7 @@ struct dns_unresolved {
 };
 
 struct dns_recursor;
+struct dns_waiter;
 
 struct dns_resolver {
     const struct dns_catalog *catalog;
@@ -30,7 +31,10 @@ struct dns_resolver {
     bool is_ready; /* if false, local names get SERVFAIL so that clients try another server */
     uint8_t client[RK_IP_SIZE];       /* the sender of the next query */
     struct dns_unresolved unresolved; /* set by the last dns_resolve() */
-    struct dns_recursor *recursor;    /* resolves external CNAME targets; may be NULL */
+    bool is_provisional;              /* likewise: the catalog expects newer data for that query */
+    struct dns_waiter *waiters;       /* for that data, oldest first */
+    uint32_t waiters_count;
+    struct dns_recursor *recursor; /* resolves external CNAME targets; may be NULL */
     struct dns_cache cache;
 };
 

@@ -14,7 +14,7 @@
 #include "base/min.h"
 #include "base/thread.h"
 #include "dns/datagrams.h"
-#include "dns/recursor.h"
+#include "dns/deferred.h"
 #include "dns/streams.h"
 #include "http/listener.h"
 
@@ -23,6 +23,7 @@ enum {
     BATCHES_MAX = 16, /* UDP batches per iteration, so that TCP is not starved */
     CACHE_AGE_MAX_MS = 1000,
     MAINTENANCE_INTERVAL_MS = 1000,
+    RETRY_MS = 50, /* of queries that wait for the catalog */
     TAG_STOP = 0,
     TAG_UDP = 1,
     TAG_LISTENER = 2,
@@ -38,6 +39,8 @@ struct dns_server {
     pthread_t thread;
     uint64_t cache_cleared_ms;
     uint64_t maintenance_ms; /* time of the next catalog maintain(); UINT64_MAX: never */
+    uint64_t retry_ms;
+    struct rk_ip_ports recursors;
     struct dns_resolver resolver;
     struct dns_streams streams;
     struct dns_datagrams datagrams;
@@ -54,15 +57,23 @@ static void accept_all(struct dns_server *server, uint64_t now_ms)
     }
 }
 
-static int wait_ms(const struct dns_server *server)
+uint64_t dns_server_deadline_ms(const struct dns_server *server)
 {
     uint64_t deadline_ms =
         rk_min_u64(dns_streams_deadline_ms(&server->streams), server->maintenance_ms);
-    const uint64_t now_ms = rk_monotonic_ms();
 
     if (server->resolver.recursor != NULL) {
         deadline_ms = rk_min_u64(deadline_ms, dns_recursor_deadline_ms(server->resolver.recursor));
     }
+    return server->resolver.waiters != NULL ? rk_min_u64(deadline_ms, server->retry_ms)
+                                            : deadline_ms;
+}
+
+static int wait_ms(const struct dns_server *server)
+{
+    const uint64_t deadline_ms = dns_server_deadline_ms(server);
+    const uint64_t now_ms = rk_monotonic_ms();
+
     return deadline_ms == UINT64_MAX ? -1 : deadline_ms <= now_ms ? 0 : (int)(deadline_ms - now_ms);
 }
 
@@ -77,7 +88,7 @@ static bool event_run(struct dns_server *server, uint32_t tag, uint64_t now_ms)
         accept_all(server, now_ms);
     } else if (tag >= TAG_STREAMS) {
         dns_streams_run(&server->streams, tag - TAG_STREAMS, now_ms);
-    } else if (tag >= TAG_RECURSIONS) {
+    } else if (tag >= TAG_RECURSIONS && server->resolver.recursor != NULL) {
         dns_recursor_run(server->resolver.recursor, tag - TAG_RECURSIONS, now_ms);
     }
     return tag != TAG_STOP;
@@ -102,24 +113,39 @@ static void maintain(struct dns_server *server, uint64_t now_ms)
     }
 }
 
-static void *run(void *context)
+/* Returns false if the server must stop. Waiting queries come first, so that new ones cannot starve them. */
+static bool turn(struct dns_server *server, int timeout_ms)
 {
-    struct dns_server *server = context;
     struct epoll_event events[EVENTS];
+    const int count = epoll_wait(server->epoll, events, EVENTS, timeout_ms);
+    const uint64_t now_ms = rk_monotonic_ms();
     bool is_running = true;
 
-    while (is_running) {
-        const int count = epoll_wait(server->epoll, events, EVENTS, wait_ms(server));
-        const uint64_t now_ms = rk_monotonic_ms();
-        cache_expire(server, now_ms);
-        for (int i = 0; i < count; i++) {
-            is_running = event_run(server, events[i].data.u32, now_ms) && is_running;
-        }
-        dns_streams_expire(&server->streams, now_ms);
-        if (server->resolver.recursor != NULL) {
-            dns_recursor_expire(server->resolver.recursor, now_ms);
-        }
-        maintain(server, now_ms);
+    cache_expire(server, now_ms);
+    if (server->resolver.waiters != NULL && now_ms >= server->retry_ms) {
+        server->retry_ms = now_ms + RETRY_MS;
+        dns_deferred_retry(&server->resolver, now_ms);
+    }
+    for (int i = 0; i < count; i++) {
+        is_running = event_run(server, events[i].data.u32, now_ms) && is_running;
+    }
+    dns_streams_expire(&server->streams, now_ms);
+    if (server->resolver.recursor != NULL) {
+        dns_recursor_expire(server->resolver.recursor, now_ms);
+    }
+    maintain(server, now_ms);
+    return is_running;
+}
+
+void dns_server_turn(struct dns_server *server, bool has_news)
+{
+    server->retry_ms = has_news ? 0 : server->retry_ms;
+    (void)turn(server, 0);
+}
+
+static void *run(void *server)
+{
+    while (turn(server, wait_ms(server))) {
     }
     return NULL;
 }
@@ -152,8 +178,9 @@ static int udp_open(const struct http_listener *listener)
     return udp;
 }
 
-static void server_free(struct dns_server *server)
+void dns_server_close(struct dns_server *server)
 {
+    dns_deferred_drop(&server->resolver);
     dns_recursor_free(server->resolver.recursor);
     dns_streams_close(&server->streams);
     http_listener_close(server->listener);
@@ -186,33 +213,57 @@ static enum rk_status sockets_open(struct dns_server *server, const char *addres
     return RK_OK;
 }
 
-enum rk_status dns_server_start(const struct dns_server_options *options, struct dns_server **ret,
-                                char *error)
+void dns_server_configure(struct dns_server *server, uint32_t ttl_s,
+                          const struct rk_ip_ports *recursors)
+{
+    server->resolver.ttl_s = ttl_s;
+    if (recursors->count != server->recursors.count ||
+        memcmp(recursors->items, server->recursors.items,
+               recursors->count * sizeof(recursors->items[0])) != 0) {
+        server->recursors = *recursors;
+        dns_recursor_free(server->resolver.recursor);
+        server->resolver.recursor = recursors->count > 0
+                                        ? dns_recursor_new(recursors, server->epoll, TAG_RECURSIONS)
+                                        : NULL;
+    }
+}
+
+enum rk_status dns_server_open(const struct dns_server_options *options, struct dns_server **ret,
+                               char *error)
 {
     struct dns_server *server = rk_heap_zalloc(1, sizeof(*server));
 
     server->resolver.catalog = options->catalog;
-    server->resolver.ttl_s = options->ttl_s;
     rk_prng_seed(&server->resolver.prng, rk_random_u64());
     server->maintenance_ms = options->catalog->maintain != NULL ? 0 : UINT64_MAX;
     server->epoll = -1;
     server->stop = -1;
     server->udp = -1;
     dns_streams_init(&server->streams, -1, &server->resolver);
-    enum rk_status status = sockets_open(server, options->address, error);
-    server->streams.epoll = server->epoll;
-    if (options->recursors.count > 0) {
-        server->resolver.recursor =
-            dns_recursor_new(&options->recursors, server->epoll, TAG_RECURSIONS);
-    }
-    if (status == RK_OK) {
-        status = rk_thread_start(&server->thread, "dns", run, server);
-        if (status != RK_OK) {
-            (void)snprintf(error, HTTP_LISTENER_ERROR_SIZE, "%s", RK_THREAD_REFUSED);
-        }
-    }
+    const enum rk_status status = sockets_open(server, options->address, error);
     if (status != RK_OK) {
-        server_free(server);
+        dns_server_close(server);
+        return status;
+    }
+    server->streams.epoll = server->epoll;
+    dns_server_configure(server, options->ttl_s, &options->recursors);
+    *ret = server;
+    return RK_OK;
+}
+
+enum rk_status dns_server_start(const struct dns_server_options *options, struct dns_server **ret,
+                                char *error)
+{
+    struct dns_server *server = NULL;
+    enum rk_status status = dns_server_open(options, &server, error);
+
+    if (status != RK_OK) {
+        return status;
+    }
+    status = rk_thread_start(&server->thread, "dns", run, server);
+    if (status != RK_OK) {
+        (void)snprintf(error, HTTP_LISTENER_ERROR_SIZE, "%s", RK_THREAD_REFUSED);
+        dns_server_close(server);
         return status;
     }
     *ret = server;
@@ -227,7 +278,12 @@ void dns_server_stop(struct dns_server *server)
     const int told = eventfd_write(server->stop, 1);
     RK_ASSERT(told == 0);
     (void)pthread_join(server->thread, NULL);
-    server_free(server);
+    dns_server_close(server);
+}
+
+int dns_server_fd(const struct dns_server *server)
+{
+    return server->epoll;
 }
 
 uint16_t dns_server_port(const struct dns_server *server)

@@ -1,6 +1,6 @@
-/* server.h -- the DNS server. It serves UDP and TCP on one port and runs in its own thread.
+/* server.h -- the DNS server. It serves UDP and TCP on one port.
  *
- * Thread: start and stop it from the same thread. */
+ * Thread: its own between dns_server_start() and dns_server_stop(), or else that of the event loop that opens it. */
 #ifndef RK_DNS_SERVER_H
 #define RK_DNS_SERVER_H
 
@@ -21,6 +21,18 @@ struct dns_server_options {
 RK_MUST_USE enum rk_status dns_server_start(const struct dns_server_options *options,
                                             struct dns_server **ret, char *error);
 void dns_server_stop(struct dns_server *server); /* also frees it; NULL is allowed */
+
+/* The same without a thread. The caller then runs dns_server_turn() when the descriptor is readable, when the deadline has come,
+ * and when the catalog has news for the queries that wait. */
+RK_MUST_USE enum rk_status dns_server_open(const struct dns_server_options *options,
+                                           struct dns_server **ret, char *error);
+void dns_server_close(struct dns_server *server);
+int dns_server_fd(const struct dns_server *server);
+uint64_t dns_server_deadline_ms(const struct dns_server *server); /* UINT64_MAX: none */
+void dns_server_turn(struct dns_server *server, bool has_news);
+/* Replaces these options. It may be called from the catalog's hold(). */
+void dns_server_configure(struct dns_server *server, uint32_t ttl_s,
+                          const struct rk_ip_ports *recursors);
 
 uint16_t dns_server_port(const struct dns_server *server);
 

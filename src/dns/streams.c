@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "base/heap.h"
-#include "dns/recursor.h"
+#include "dns/deferred.h"
 
 enum {
     LENGTH_SIZE = 2,
@@ -74,6 +74,7 @@ void dns_streams_add(struct dns_streams *streams, int socket, uint32_t tag, uint
     (void)getpeername(socket, (struct sockaddr *)&peer, &peer_size);
     dns_address_of_peer(&peer, stream->client);
     stream->socket = socket;
+    stream->connection = ++streams->connections_count;
     stream->tag = tag + (uint32_t)(stream - streams->items);
     stream->deadline_ms = now_ms + DNS_STREAM_TIMEOUT_MS;
     if (!watch(streams, stream, EPOLL_CTL_ADD)) {
@@ -111,11 +112,13 @@ static bool has_question(const struct dns_stream *stream)
     return stream->in_size >= LENGTH_SIZE && stream->in_size >= LENGTH_SIZE + question_size(stream);
 }
 
-static void frame(struct dns_stream *stream, uint32_t size)
+static void response_queue(struct dns_stream *stream, struct rk_bytes response)
 {
-    stream->out[0] = (uint8_t)(size >> 8);
-    stream->out[1] = (uint8_t)size;
-    stream->out_size = LENGTH_SIZE + size;
+    stream->out = rk_heap_realloc(stream->out, stream->out_size + LENGTH_SIZE + response.size);
+    stream->out[stream->out_size++] = (uint8_t)(response.size >> 8);
+    stream->out[stream->out_size++] = (uint8_t)response.size;
+    rk_bytes_copy(stream->out + stream->out_size, response);
+    stream->out_size += response.size;
 }
 
 /* The connection may have been closed in the meantime, and another one may have its place. */
@@ -125,58 +128,46 @@ static void deliver(struct dns_client *client, struct rk_bytes response)
 
     for (uint32_t i = 0; i < DNS_STREAMS_MAX; i++) {
         struct dns_stream *stream = &streams->items[i];
-        if (stream->recursion != client->connection) {
+        if (stream->connection != client->connection) {
             continue;
         }
-        stream->recursion = 0;
-        rk_bytes_copy(stream->out + LENGTH_SIZE, response);
-        frame(stream, response.size);
+        stream->deferred_count--;
+        response_queue(stream, response);
         if (!watch(streams, stream, EPOLL_CTL_MOD)) {
             stream_close(stream);
         }
     }
 }
 
-/* Lets the recursor complete the response, if it needs that. */
-static void defer(struct dns_streams *streams, struct dns_stream *stream, uint64_t now_ms)
-{
-    const struct dns_resolver *resolver = streams->resolver;
-
-    if (resolver->unresolved.type == 0 || resolver->recursor == NULL) {
-        return;
-    }
-    const struct dns_client client = {
-        .deliver = deliver, .transport = streams, .connection = ++streams->recursions_count};
-    if (dns_recursor_start(resolver->recursor, &resolver->unresolved, &client, now_ms)) {
-        stream->recursion = client.connection;
-    }
-}
-
-/* Builds the response to the first buffered message. Returns false if it is not a query. */
+/* Answers or defers the first buffered message. Returns false if it is not a query. */
 static bool answer(struct dns_streams *streams, struct dns_stream *stream, uint64_t now_ms)
 {
     const uint32_t size = question_size(stream);
     const struct rk_bytes question = {.data = stream->in + LENGTH_SIZE, .size = size};
-
-    stream->out = rk_heap_alloc(LENGTH_SIZE + DNS_MESSAGE_SIZE_MAX);
     const struct dns_catalog *catalog = streams->resolver->catalog;
+    const struct dns_client client = {
+        .deliver = deliver, .transport = streams, .connection = stream->connection};
+    uint8_t response[DNS_MESSAGE_SIZE_MAX];
+
     memcpy(streams->resolver->client, stream->client, RK_IP_SIZE);
     streams->resolver->is_ready = catalog->hold(catalog->context);
-    const uint32_t out_size =
-        dns_resolve(streams->resolver, question, false, stream->out + LENGTH_SIZE);
+    const uint32_t out_size = dns_resolve(streams->resolver, question, false, response);
     catalog->release(catalog->context);
-    frame(stream, out_size);
-    defer(streams, stream, now_ms);
+    if (dns_defer(streams->resolver, question, false, &client, now_ms)) {
+        stream->deferred_count++;
+    } else {
+        response_queue(stream, (struct rk_bytes){response, out_size});
+    }
     stream->in_size -= LENGTH_SIZE + size;
     memmove(stream->in, stream->in + LENGTH_SIZE + size, stream->in_size);
     return out_size > 0;
 }
 
-/* Reads no input while a response is pending. Returns false if the connection must be closed. */
+/* Reads no input while a response is unsent. Returns false if the connection must be closed. */
 static bool stream_run(struct dns_streams *streams, struct dns_stream *stream, uint64_t now_ms)
 {
-    for (uint32_t step = 0; stream->recursion == 0 && flush(stream); step++) {
-        if (stream->out != NULL) {
+    for (uint32_t step = 0; flush(stream); step++) {
+        if (stream->out != NULL || stream->deferred_count == DNS_STREAM_DEFERRED_MAX) {
             return true;
         }
         if (step == STEPS_MAX) {
@@ -195,11 +186,11 @@ static bool stream_run(struct dns_streams *streams, struct dns_stream *stream, u
         const ssize_t got = recv(stream->socket, stream->in + stream->in_size,
                                  sizeof(stream->in) - stream->in_size, MSG_DONTWAIT);
         if (got <= 0) {
-            return got < 0 && (errno == EAGAIN || errno == EINTR);
+            return got == 0 ? stream->deferred_count > 0 : errno == EAGAIN || errno == EINTR;
         }
         stream->in_size += (uint32_t)got;
     }
-    return stream->recursion != 0;
+    return false;
 }
 
 void dns_streams_run(struct dns_streams *streams, uint32_t number, uint64_t now_ms)

@@ -1,4 +1,4 @@
-/* streams.h -- serves DNS queries over TCP, sequentially on each connection. Idle connections time out. At
+/* streams.h -- serves DNS queries over TCP, where a deferred response lets later ones overtake it (RFC 7766). Idle connections time out. At
  * the connection limit, the one that has been idle longest is closed. Thread: the DNS server's. */
 #ifndef RK_DNS_STREAMS_H
 #define RK_DNS_STREAMS_H
@@ -7,6 +7,7 @@
 
 enum {
     DNS_STREAMS_MAX = 128,
+    DNS_STREAM_DEFERRED_MAX = 16, /* further queries on the connection wait for those */
     DNS_STREAM_TIMEOUT_MS = 10000,
     DNS_QUESTION_SIZE_MAX = 1024, /* size of a whole query message */
 };
@@ -15,11 +16,12 @@ struct dns_stream {
     int socket;   /* -1 if the slot is free */
     uint32_t tag; /* identifies the connection in epoll events */
     uint64_t deadline_ms;
-    uint64_t recursion; /* identifies the response that the recursor is completing; 0: none */
+    uint64_t connection; /* identifies it for deferred responses; 0 if the slot is free */
+    uint32_t deferred_count;
     uint8_t client[RK_IP_SIZE];
     uint32_t in_size;
     uint8_t in[2 + DNS_QUESTION_SIZE_MAX];
-    uint8_t *out; /* partly sent response, or NULL */
+    uint8_t *out; /* responses that are not fully sent, or NULL */
     uint32_t out_size;
     uint32_t out_sent;
 };
@@ -27,7 +29,7 @@ struct dns_stream {
 struct dns_streams {
     int epoll; /* owned by the server */
     struct dns_resolver *resolver;
-    uint64_t recursions_count;
+    uint64_t connections_count;
     struct dns_stream items[DNS_STREAMS_MAX];
 };
 
