@@ -217,7 +217,8 @@ static bool route_allows(struct api_call *call, const struct sm_root *root,
 static bool is_of_catalog(const struct api_route *route)
 {
     return rk_bytes_has_prefix(rk_bytes_of(route->path), rk_bytes_of("/v1/catalog/")) ||
-           rk_bytes_has_prefix(rk_bytes_of(route->path), rk_bytes_of("/v1/health/"));
+           rk_bytes_has_prefix(rk_bytes_of(route->path), rk_bytes_of("/v1/health/")) ||
+           route == dns_routes;
 }
 
 bool access_begin(struct api_call *call, const struct node_view *node)

@@ -58,6 +58,9 @@ struct api_options { /* limits and settings that affect responses; see etc/raftk
     const char *allowed_origins;
     const char *allowed_hosts;
     const char *dns_listen;
+    struct rk_ip_ports dns_recursors;
+    uint32_t dns_ttl_s;
+    bool dns_only_passing;
     bool check_by_default;
     bool keeps_script_checks;
     bool refuses_get_writes;

@@ -43,6 +43,7 @@ static const struct api_route *const tables[] = {
     acl_read_routes,
     health_routes,
     inventory_routes,
+    dns_routes,
     du_routes,
     quota_routes,
     history_routes,

@@ -106,6 +106,7 @@ extern const struct api_route catalog_routes[];
 extern const struct api_route catalog_health_routes[];
 extern const struct api_route coordinate_routes[];
 extern const struct api_route diagnostics_routes[];
+extern const struct api_route dns_routes[];
 extern const struct api_route du_routes[];
 extern const struct api_route event_routes[];
 extern const struct api_route findings_routes[];

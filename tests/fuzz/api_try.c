@@ -201,6 +201,7 @@ static bool is_extension(const struct api_call *call)
            strncmp(call->route->path, "/v1/app", 7) == 0 ||
            strncmp(call->route->path, "/v1/history/", 12) == 0 ||
            strcmp(call->route->path, "/v1/log") == 0 ||
+           strncmp(call->route->path, "/v1/dns/", 8) == 0 ||
            strncmp(call->route->path, "/v1/du", 6) == 0 ||
            strncmp(call->route->path, "/v1/quota", 9) == 0 ||
            (call->parameters.given & (PARAMETER(history) | PARAMETER(at))) != 0;

@@ -161,7 +161,7 @@ class Tour:
             "Service": "db", "SocketPath": "/run/db", "Connect": {"Native": True}}})
         self.get("health/instances", "catalog/node-services/host", "catalog/node-services/none",
                  "catalog/connect/db", "catalog/gateway-services/db", "health/connect/db",
-                 "health/ingress/db")
+                 "health/ingress/db", "dns/service/db", "dns/node/host", "dns/query/none", "dns/zone")
         for status, code in ("passing", 200), ("warning", 429), ("critical", 503):
             self.send("PUT", "agent/service/register",
                       {"Name": status, "Check": {"TTL": "1h", "Status": status}})

@@ -42,6 +42,10 @@
 /* Likewise, if the proxy has not yet found out whether the name is free. */
 #define PROXY_PENDING_HEADER "X-Raftkv-Name-Pending"
 
+#define PROXY_DNS_PATH "/v1/dns/"
+/* In a response from there, it identifies the contents. A request that sends it back gets 204 while they are the same. */
+#define PROXY_VERSION_HEADER "X-Raftkv-Dns-Version"
+
 #define PROXY_CHECK "_raftkv_proxy" /* the check that exists while the machine's proxy is alive */
 /* Followed by the ID of an instance that the previous machine with the name has left behind. */
 #define PROXY_REPLACED_CHECK "_raftkv_replaced:"

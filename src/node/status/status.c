@@ -40,6 +40,9 @@ static void copy_api_options(const struct options *options, struct api_options *
     ret->allowed_origins = options->allowed_origins;
     ret->allowed_hosts = options->allowed_hosts;
     ret->dns_listen = options->dns_listen;
+    ret->dns_recursors = options->dns_recursors;
+    ret->dns_ttl_s = options->dns_ttl_ms / 1000;
+    ret->dns_only_passing = options->dns_only_passing;
     ret->refuses_get_writes = options->refuses_get_writes;
     ret->check_by_default = options->check_by_default;
     ret->keeps_script_checks = options->keeps_script_checks;
