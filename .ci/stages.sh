@@ -54,7 +54,7 @@ asan_malformed_runs=(
     traffic_reveals_bad_changes damaged_snapshot_is_not_served schemas_are_enforced responses_match_consul
     people_sign_on parser_seam_holds hostile_peer_bodies_do_no_harm ignored_input_is_reported tls_faults_are_named
     definition_files_are_registered backups_in_consuls_archive directory_is_inspected wrong_start_changes_nothing
-    errors_have_codes
+    errors_have_codes proxy_answers_dns
 )
 
 # Integration tests that even `.ci/run full` does not repeat under AddressSanitizer, because their code already runs

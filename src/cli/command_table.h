@@ -407,10 +407,10 @@
       "Copy keys, ACLs, prepared queries and external services from Consul.")                      \
     X("proxy", NULL, 0, 0,                                                                         \
       ARGS_LIST(ARGS_NO_TOKEN, ARGS_NODE, ARGS_LISTEN, ARGS_DEFAULT_TOKEN_FILE, ARGS_MEMBERS_FILE, \
-                ARGS_LOCAL_CHECKS, ARGS_CHECK_TARGETS, ARGS_DRY_RUN),                              \
+                ARGS_DNS_LISTEN, ARGS_LOCAL_CHECKS, ARGS_CHECK_TARGETS, ARGS_DRY_RUN),             \
       cmd_proxy,                                                                                   \
       "[--node NODE] [--listen ADDRESS] [--default-token-file FILE] [--members-file FILE] "        \
-      "[--local-checks [--check-targets LIST]] [--dry-run]",                                       \
+      "[--dns-listen ADDRESS] [--local-checks [--check-targets LIST]] [--dry-run]",                \
       "Serve the API on this machine, with failover between nodes and lookups that outlast an "    \
       "outage.")                                                                                   \
     X("quota", "delete", 1, 1, ARGS_LIST(ARGS_MESSAGE), cmd_quota_delete, "PREFIX [-m TEXT]",      \

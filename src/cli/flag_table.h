@@ -172,6 +172,8 @@
           USES(IN("service run",                                                                   \
                   "Time for which the command keeps running after the instance is deregistered.",  \
                   .default_value = "0s")))                                                         \
+    VALUE(DNS_LISTEN, "dns-listen", "ADDRESS", NAME, dns_listen,                                   \
+          "Loopback address and port on which to answer DNS queries, such as 127.0.0.1:8600.")     \
     SWITCH(DRY_RUN, "dry-run", "Report what would be done, and write nothing.",                    \
            .conflicts = ARGS_LIST(ARGS_FOLLOW),                                                    \
            USES(IN("proxy", "Only check the settings, which is safe while a proxy is running. "    \

@@ -125,6 +125,16 @@ reports() {
         "$WORK"/n*.log 2>/dev/null
 }
 
+# dns_proxy_start FLAG...: starts a proxy, whose answers dns/naming.py then compares with the nodes'.
+dns_proxy_start() {
+    ports_choose 2
+    export PROXY_DNS_PORT=$((PORT + 1))
+    RAFTKV_CLIENT_ENV=/dev/null "$RK_BUILD/raftkv" proxy --addr "$(url 1)" --listen "127.0.0.1:$PORT" \
+        --dns-listen "127.0.0.1:$PROXY_DNS_PORT" "$@" 2>"$WORK/proxy.log" &
+    CHILDREN+=($!)
+    wait_for 20 "the proxy" grep -qs using "$WORK/proxy.log"
+}
+
 at_end() {
     local status=$? i log mount
     trap - EXIT

@@ -15,6 +15,8 @@
 #include "base/net/origin.h"
 #include "cli/defaults.h"
 #include "cli/proxy/checks.h"
+#include "cli/proxy/dns.h"
+#include "cli/proxy/lookups_file.h"
 #include "cli/proxy/presence.h"
 #include "cli/proxy/registrations.h"
 #include "cli/proxy/relay.h"
@@ -37,7 +39,10 @@ struct loop {
     struct proxy proxy;
     struct proxy_presence presence;
     struct proxy_repair repair;
-    struct proxy_checks *checks; /* NULL without local checks */
+    struct proxy_checks *checks;     /* NULL without local checks */
+    struct proxy_dns *dns;           /* NULL unless it answers DNS */
+    char dns_listen[NODES_URL_SIZE]; /* or "" */
+    struct proxy_lookups_file lookups_file;
     struct signals signals;
     struct http_listener *listener; /* NULL once the proxy is stopping */
     struct http_server *server;
@@ -55,7 +60,7 @@ static void connections_accept(const struct loop *loop)
     }
 }
 
-/* SIGHUP is ignored, because the files are reread anyway, and a restart would lose the stored lookups. */
+/* SIGHUP is ignored, because the files are reread anyway. */
 static void signal_handle(struct loop *loop)
 {
     bool is_typed = false;
@@ -68,6 +73,8 @@ static void signal_handle(struct loop *loop)
         proxy_repair_done(&loop->repair);
         proxy_checks_free(loop->checks);
         loop->checks = NULL;
+        proxy_dns_free(loop->dns);
+        loop->dns = NULL;
         loop->listener = NULL;
         loop->proxy.is_stopping = true;
         loop->exit_ms = rk_monotonic_ms() + STOP_MS;
@@ -83,6 +90,7 @@ static void loop_turn(struct loop *loop)
         {.fd = http_server_fd(loop->server), .events = POLLIN},
         {.fd = proxy->fetcher.sockets.epoll_fd, .events = POLLIN},
         {.fd = loop->checks != NULL ? proxy_checks_fd(loop->checks) : -1, .events = POLLIN},
+        {.fd = loop->dns != NULL ? proxy_dns_fd(loop->dns) : -1, .events = POLLIN},
     };
     uint64_t now_ms = rk_monotonic_ms();
     uint64_t due_ms = rk_min_u64(rk_min_u64(proxy->tick_ms, proxy->fetcher.deadline_ms),
@@ -90,6 +98,9 @@ static void loop_turn(struct loop *loop)
 
     if (loop->checks != NULL) {
         due_ms = rk_min_u64(due_ms, proxy_checks_deadline_ms(loop->checks, now_ms));
+    }
+    if (loop->dns != NULL) {
+        due_ms = rk_min_u64(due_ms, proxy_dns_deadline_ms(loop->dns));
     }
     (void)poll(watched, RK_COUNT_OF(watched), due_ms > now_ms ? (int)(due_ms - now_ms) : 0);
     if (watched[0].revents != 0) {
@@ -108,12 +119,16 @@ static void loop_turn(struct loop *loop)
             proxy_presence_tick(&loop->presence, now_ms);
             proxy_repair_tick(&loop->repair, now_ms);
         }
+        proxy_lookups_file_tick(&loop->lookups_file, now_ms);
         rk_log_rotate_stderr("proxy.log");
     }
     http_server_run(loop->server, now_ms);
     proxy_writes_advance(proxy, now_ms);
     if (loop->checks != NULL) {
         proxy_checks_turn(loop->checks, now_ms);
+    }
+    if (loop->dns != NULL) {
+        proxy_dns_turn(loop->dns, watched[5].revents != 0, now_ms);
     }
 }
 
@@ -194,6 +209,9 @@ static enum cli_exit serve(struct loop *loop, struct cli *cli, const struct args
     proxy_fetcher_init(&proxy->fetcher, &cli->credentials);
     proxy_members_init(&proxy->members, cli, &proxy->fetcher, args->members_file);
     proxy_lookups_init(&proxy->lookups);
+    if (args->members_file != NULL) {
+        proxy_lookups_file_init(&loop->lookups_file, proxy, args->members_file);
+    }
     TAILQ_INIT(&proxy->writes);
     proxy->name = name_of(args);
     if (proxy->name != NULL) {
@@ -201,6 +219,7 @@ static enum cli_exit serve(struct loop *loop, struct cli *cli, const struct args
         proxy_registrations_init(proxy, args->members_file);
         loop->repair.proxy = proxy;
     }
+    loop->dns = loop->dns_listen[0] != '\0' ? proxy_dns_new(proxy, loop->dns_listen) : NULL;
     cli_note(cli, "listening on %s", args->listen);
     while (!proxy->is_stopping ||
            (!LIST_EMPTY(&proxy->relays) && rk_monotonic_ms() < loop->exit_ms)) {
@@ -210,18 +229,40 @@ static enum cli_exit serve(struct loop *loop, struct cli *cli, const struct args
     http_server_free(loop->server);
     http_budget_free(options.budget);
     proxy_registrations_done(proxy);
+    proxy_lookups_file_done(&loop->lookups_file);
     proxy_lookups_done(&proxy->lookups);
     proxy_members_done(&proxy->members);
     proxy_fetcher_done(&proxy->fetcher);
     return CLI_DONE;
 }
 
+static bool is_loopback_port(const char *address)
+{
+    struct rk_authority parsed;
+
+    return rk_authority_parse(rk_bytes_of(address), &parsed) && parsed.port != 0 &&
+           rk_host_is_loopback(parsed.host);
+}
+
+/* Another machine would look up names with this one's token. */
+static enum cli_exit dns_listen_take(struct loop *loop, struct cli *cli, const struct args *args)
+{
+    defaults_proxy_setting(args->members_file, "RAFTKV_PROXY_DNS_LISTEN", loop->dns_listen,
+                           sizeof(loop->dns_listen));
+    if (args->dns_listen != NULL) {
+        (void)snprintf(loop->dns_listen, sizeof(loop->dns_listen), "%s", args->dns_listen);
+    }
+    if (loop->dns_listen[0] != '\0' && !is_loopback_port(loop->dns_listen)) {
+        return cli_fail(cli, CLI_USAGE,
+                        "--dns-listen or RAFTKV_PROXY_DNS_LISTEN: expected a loopback address "
+                        "with a port, such as 127.0.0.1:8600");
+    }
+    return CLI_DONE;
+}
+
 static enum cli_exit arguments_take(struct cli *cli, const struct args *args)
 {
-    struct rk_authority listen;
-
-    if (!rk_authority_parse(rk_bytes_of(args->listen), &listen) || listen.port == 0 ||
-        !rk_host_is_loopback(listen.host)) {
+    if (!is_loopback_port(args->listen)) {
         return cli_fail(
             cli, CLI_USAGE,
             "--listen: expected a loopback address with a port, such as 127.0.0.1:8500. "
@@ -293,7 +334,8 @@ enum cli_exit cmd_proxy(struct cli *cli, const struct args *args)
         return result;
     }
     struct loop *loop = rk_heap_zalloc(1, sizeof(*loop));
-    result = checks_open(loop, cli, args);
+    result = dns_listen_take(loop, cli, args);
+    result = result == CLI_DONE ? checks_open(loop, cli, args) : result;
     if (result != CLI_DONE || args_has(args, ARGS_DRY_RUN)) {
         proxy_checks_free(loop->checks);
         rk_heap_free(loop);

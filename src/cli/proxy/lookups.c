@@ -1,8 +1,9 @@
 #include "cli/proxy/lookups.h"
 
-#include <gnutls/gnutls.h>
+#include <gnutls/crypto.h>
 #include <string.h>
 
+#include "base/assert.h"
 #include "base/clock.h"
 #include "base/equal.h"
 #include "base/heap.h"
@@ -17,24 +18,11 @@ enum {
     ENTRY_SIZE_MIN = CACHE_SIZE_MAX / 4096, /* limits the length of the list */
 };
 
-struct proxy_lookup {
-    TAILQ_ENTRY(proxy_lookup) link;
-    struct proxy_answer *answer;
-    char *token;
-    bool has_default_token;
-    uint64_t stored_ms;     /* on a clock that runs while the machine sleeps */
-    uint64_t stored_age_ms; /* the age that the answer already had */
-    size_t size;
-    uint32_t key_size;
-    uint8_t key[];
-};
-
 static void entry_remove(struct proxy_lookups *lookups, struct proxy_lookup *entry)
 {
     TAILQ_REMOVE(&lookups->entries, entry, link);
     lookups->size -= entry->size;
     proxy_answer_release(entry->answer);
-    rk_heap_free(entry->token);
     rk_heap_free(entry);
 }
 
@@ -60,32 +48,46 @@ void proxy_lookups_done(struct proxy_lookups *lookups)
     shrink(lookups, 0);
 }
 
-/* A new default token has the same users as the old one, so it inherits the answers. The comparison takes the same time
- * wherever the tokens differ. */
-static bool belongs_to(const struct proxy_lookup *entry, const struct proxy_request *request)
+static struct proxy_lookup_owner owner_of(const struct proxy_request *request)
 {
-    const size_t size = strlen(request->token);
+    struct proxy_lookup_owner owner = {.is_default = request->has_default_token};
+    const int hashed =
+        gnutls_hash_fast(GNUTLS_DIG_SHA256, request->token, strlen(request->token), owner.digest);
 
-    return (entry->has_default_token && request->has_default_token) ||
-           (strlen(entry->token) == size && gnutls_memcmp(entry->token, request->token, size) == 0);
+    RK_ASSERT(hashed == 0);
+    return owner;
+}
+
+/* A new default token has the same users as the old one, so it inherits the answers. */
+static bool belongs_to(const struct proxy_lookup *entry, const struct proxy_lookup_owner *owner)
+{
+    return (entry->owner.is_default && owner->is_default) ||
+           memcmp(entry->owner.digest, owner->digest, sizeof(owner->digest)) == 0;
 }
 
 static struct proxy_lookup *entry_find(struct proxy_lookups *lookups,
-                                       const struct proxy_request *request)
+                                       const struct proxy_request *request,
+                                       const struct proxy_lookup_owner *owner)
 {
     const struct rk_bytes key = rk_buf_bytes(&request->key);
-    struct proxy_lookup *entry = request->is_lookup ? TAILQ_FIRST(&lookups->entries) : NULL;
+    struct proxy_lookup *entry = TAILQ_FIRST(&lookups->entries);
 
     while (entry != NULL && !(rk_bytes_equal((struct rk_bytes){entry->key, entry->key_size}, key) &&
-                              belongs_to(entry, request))) {
+                              belongs_to(entry, owner))) {
         entry = TAILQ_NEXT(entry, link);
     }
     return entry;
 }
 
-static uint64_t age_ms(const struct proxy_lookup *entry)
+uint64_t proxy_lookup_age_ms(const struct proxy_lookup *lookup)
 {
-    return entry->stored_age_ms + (rk_boottime_ms() - entry->stored_ms);
+    return lookup->stored_age_ms + (rk_boottime_ms() - lookup->stored_ms);
+}
+
+static bool is_young_enough(const struct proxy_lookup *entry, const struct proxy_request *request)
+{
+    return proxy_lookup_age_ms(entry) <
+           rk_min_u64(request->age_max_ms, entry->is_saved ? PROXY_SAVED_AGE_MS_MAX : UINT64_MAX);
 }
 
 static uint64_t answer_age_ms(const struct proxy_answer *answer)
@@ -94,37 +96,55 @@ static uint64_t answer_age_ms(const struct proxy_answer *answer)
                       proxy_answer_number(answer, "X-Consul-Lastcontact"));
 }
 
-static void entry_add(struct proxy_lookups *lookups, const struct proxy_request *request,
-                      struct proxy_answer *answer)
+/* The caller links it. */
+static struct proxy_lookup *entry_new(struct proxy_lookups *lookups, struct rk_bytes key,
+                                      const struct proxy_lookup_owner *owner,
+                                      struct proxy_answer *answer, uint64_t age_ms)
 {
-    const struct rk_bytes key = rk_buf_bytes(&request->key);
     struct proxy_lookup *entry = rk_heap_alloc(sizeof(*entry) + key.size);
 
     *entry = (struct proxy_lookup){
         .answer = proxy_answer_retain(answer),
-        .token = rk_heap_text(request->token),
-        .has_default_token = request->has_default_token,
+        .owner = *owner,
         .stored_ms = rk_boottime_ms(),
-        .stored_age_ms = answer_age_ms(answer),
-        .size = rk_max_u64(ENTRY_SIZE_MIN, key.size + strlen(request->token) +
-                                               answer->head.capacity + answer->body.capacity),
+        .stored_age_ms = age_ms,
+        .size =
+            rk_max_u64(ENTRY_SIZE_MIN, key.size + answer->head.capacity + answer->body.capacity),
         .key_size = key.size,
     };
     rk_bytes_copy(entry->key, key);
-    TAILQ_INSERT_HEAD(&lookups->entries, entry, link);
     lookups->size += entry->size;
+    return entry;
 }
 
-static void token_forget(struct proxy_lookups *lookups, const struct proxy_request *request)
+void proxy_lookups_add_saved(struct proxy_lookups *lookups, struct rk_bytes key,
+                             const struct proxy_lookup_owner *owner, struct proxy_answer *answer,
+                             uint64_t age_ms)
+{
+    struct proxy_lookup *entry = entry_new(lookups, key, owner, answer, age_ms);
+
+    entry->is_saved = true;
+    TAILQ_INSERT_TAIL(&lookups->entries, entry, link);
+    shrink(lookups, CACHE_SIZE_MAX);
+}
+
+/* Removes the answers of a token or, for NULL, those from the file. */
+static void forget(struct proxy_lookups *lookups, const struct proxy_lookup_owner *owner)
 {
     struct proxy_lookup *next = NULL;
 
     for (struct proxy_lookup *entry = TAILQ_FIRST(&lookups->entries); entry != NULL; entry = next) {
         next = TAILQ_NEXT(entry, link);
-        if (belongs_to(entry, request)) {
+        if (owner != NULL ? belongs_to(entry, owner) : entry->is_saved) {
             entry_remove(lookups, entry);
+            lookups->is_changed = true;
         }
     }
+}
+
+void proxy_lookups_drop_saved(struct proxy_lookups *lookups)
+{
+    forget(lookups, NULL);
 }
 
 void proxy_lookups_note_ready(struct proxy_lookups *lookups)
@@ -183,9 +203,66 @@ static bool is_premature(struct proxy_lookups *lookups, const struct proxy_looku
         lookups->recovered_ms = rk_boottime_ms();
     }
     return proxy_lookups_are_recovering(lookups) && old->stored_ms < recovered_ms(lookups) &&
-           age_ms(old) < request->age_max_ms &&
-           (request->is_prepared_query || strstr(request->target, "/service/") != NULL) &&
+           is_young_enough(old, request) &&
+           (request->is_prepared_query || request->is_dns ||
+            strstr(request->target, "/service/") != NULL) &&
            offers_nothing(answer) && !offers_nothing(old->answer);
+}
+
+static void store(struct proxy_lookups *lookups, const struct proxy_request *request,
+                  const struct proxy_lookup_owner *owner, struct proxy_answer *answer,
+                  uint64_t age_ms)
+{
+    struct proxy_lookup *entry =
+        entry_new(lookups, rk_buf_bytes(&request->key), owner, answer, age_ms);
+
+    TAILQ_INSERT_HEAD(&lookups->entries, entry, link);
+    lookups->is_confirmed = true;
+}
+
+/* Whether a member says that the stored answer is still right. */
+static bool confirms(const struct proxy_answer *answer, const struct proxy_request *request,
+                     const struct proxy_lookup *old)
+{
+    const char *version = http_request_header(request->http, PROXY_VERSION_HEADER);
+
+    return answer->status == HTTP_STATUS_NO_CONTENT && version != NULL &&
+           strcmp(version, proxy_answer_header(old->answer, PROXY_VERSION_HEADER)) == 0;
+}
+
+static bool lookup_update(struct proxy_lookups *lookups, const struct proxy_request *request,
+                          struct proxy_answer *answer)
+{
+    const struct proxy_lookup_owner owner = owner_of(request);
+    struct proxy_lookup *old = entry_find(lookups, request, &owner);
+    const bool is_good = answer->status == HTTP_STATUS_OK;
+    const uint64_t age_ms = answer_age_ms(answer);
+
+    /* The index alone does not decide, because a cluster that was recovered can report lower ones. */
+    if (is_good && old != NULL &&
+        ((age_ms > proxy_lookup_age_ms(old) &&
+          proxy_answer_number(answer, "X-Consul-Index") < proxy_lookup_index(old)) ||
+         is_premature(lookups, old, request, answer))) {
+        return false;
+    }
+    /* DNS names that do not exist are not stored, because queries for random ones would displace all other answers. */
+    if (is_good && !(request->is_dns && offers_nothing(answer))) {
+        lookups->is_changed |= old == NULL || !rk_bytes_equal(rk_buf_bytes(&answer->body),
+                                                              rk_buf_bytes(&old->answer->body));
+        store(lookups, request, &owner, answer, age_ms);
+    } else if (old != NULL && confirms(answer, request, old)) {
+        store(lookups, request, &owner, old->answer, rk_min_u64(age_ms, proxy_lookup_age_ms(old)));
+    } else if (old != NULL && (is_good || answer->status == HTTP_STATUS_FORBIDDEN ||
+                               answer->status == HTTP_STATUS_NOT_FOUND)) {
+        lookups->is_changed = true;
+    } else {
+        return true;
+    }
+    if (old != NULL) {
+        entry_remove(lookups, old);
+    }
+    shrink(lookups, CACHE_SIZE_MAX);
+    return true;
 }
 
 bool proxy_lookups_update(struct proxy_lookups *lookups, const struct proxy_request *request,
@@ -194,36 +271,23 @@ bool proxy_lookups_update(struct proxy_lookups *lookups, const struct proxy_requ
     /* A missing right for a key says nothing about services, but an unknown token has lost all its rights. A prepared query
      * can have a token of its own. */
     if (proxy_answer_code(answer) == ERROR_TOKEN_NOT_FOUND && !request->is_prepared_query) {
-        token_forget(lookups, request);
+        const struct proxy_lookup_owner owner = owner_of(request);
+        forget(lookups, &owner);
         return true;
     }
-    struct proxy_lookup *old = entry_find(lookups, request);
-    const bool is_good = request->is_lookup && answer->status == HTTP_STATUS_OK;
-    /* The index alone does not decide, because a cluster that was recovered can report lower ones. */
-    if (is_good && old != NULL && answer_age_ms(answer) > age_ms(old) &&
-        proxy_answer_number(answer, "X-Consul-Index") < proxy_lookup_index(old)) {
-        return false;
-    }
-    if (is_good && old != NULL && is_premature(lookups, old, request, answer)) {
-        return false;
-    }
-    if (is_good) {
-        entry_add(lookups, request, answer);
-    }
-    if (old != NULL && (is_good || answer->status == HTTP_STATUS_FORBIDDEN ||
-                        answer->status == HTTP_STATUS_NOT_FOUND)) {
-        entry_remove(lookups, old);
-    }
-    shrink(lookups, CACHE_SIZE_MAX);
-    return true;
+    return !request->is_lookup || lookup_update(lookups, request, answer);
 }
 
 const struct proxy_lookup *proxy_lookups_find(struct proxy_lookups *lookups,
                                               const struct proxy_request *request)
 {
-    struct proxy_lookup *entry = entry_find(lookups, request);
+    if (!request->is_lookup) {
+        return NULL;
+    }
+    const struct proxy_lookup_owner owner = owner_of(request);
+    struct proxy_lookup *entry = entry_find(lookups, request, &owner);
 
-    if (entry == NULL || age_ms(entry) >= request->age_max_ms) {
+    if (entry == NULL || !is_young_enough(entry, request)) {
         return NULL;
     }
     TAILQ_REMOVE(&lookups->entries, entry, link);
@@ -239,8 +303,8 @@ uint64_t proxy_lookup_index(const struct proxy_lookup *lookup)
 void proxy_lookup_render(const struct proxy_lookup *lookup, struct http_response *response)
 {
     http_response_header_static(response, "X-Cache", "HIT");
-    http_response_header_u64(response, "Age", age_ms(lookup) / 1000);
-    http_response_header_u64(response, "X-Consul-Lastcontact", age_ms(lookup));
+    http_response_header_u64(response, "Age", proxy_lookup_age_ms(lookup) / 1000);
+    http_response_header_u64(response, "X-Consul-Lastcontact", proxy_lookup_age_ms(lookup));
     http_response_header_static(response, "X-Consul-Knownleader", "false");
     http_response_header_static(response, "X-Consul-Effective-Consistency", "stale");
     proxy_answer_render(lookup->answer, response);

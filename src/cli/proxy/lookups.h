@@ -9,7 +9,25 @@
 #include "cli/proxy/answer.h"
 #include "cli/proxy/request.h"
 
-struct proxy_lookup;
+enum { PROXY_SAVED_AGE_MS_MAX = 72 * 3600 * 1000 };
+
+/* A digest stands for the token, so that the file of lookups reveals none. */
+struct proxy_lookup_owner {
+    uint8_t digest[32];
+    bool is_default;
+};
+
+struct proxy_lookup {
+    TAILQ_ENTRY(proxy_lookup) link;
+    struct proxy_answer *answer;
+    struct proxy_lookup_owner owner;
+    bool is_saved;          /* it is from the file, and no member has confirmed it since */
+    uint64_t stored_ms;     /* on a clock that runs while the machine sleeps */
+    uint64_t stored_age_ms; /* the age that the answer already had */
+    size_t size;
+    uint32_t key_size;
+    uint8_t key[];
+};
 
 struct proxy_lookups {
     TAILQ_HEAD(proxy_lookup_list, proxy_lookup) entries; /* the most recently used is first */
@@ -17,6 +35,9 @@ struct proxy_lookups {
     uint64_t ready_ms;     /* when a member was last ready */
     uint64_t recovered_ms; /* when the last outage ended or a restore was noticed, or 0 */
     uint64_t restored_index;
+    /* Since the file was written, an answer is new, different or gone, or has become younger. */
+    bool is_changed;
+    bool is_confirmed;
 };
 
 void proxy_lookups_init(struct proxy_lookups *lookups);
@@ -32,9 +53,16 @@ bool proxy_lookups_are_recovering(const struct proxy_lookups *lookups);
 bool proxy_lookups_update(struct proxy_lookups *lookups, const struct proxy_request *request,
                           struct proxy_answer *answer);
 
+/* Adds an answer from the file, as the least recently used. */
+void proxy_lookups_add_saved(struct proxy_lookups *lookups, struct rk_bytes key,
+                             const struct proxy_lookup_owner *owner, struct proxy_answer *answer,
+                             uint64_t age_ms);
+void proxy_lookups_drop_saved(struct proxy_lookups *lookups);
+
 /* Returns the stored answer if the request accepts its age, and otherwise NULL. It is valid until the next update. */
 const struct proxy_lookup *proxy_lookups_find(struct proxy_lookups *lookups,
                                               const struct proxy_request *request);
+uint64_t proxy_lookup_age_ms(const struct proxy_lookup *lookup);
 uint64_t proxy_lookup_index(const struct proxy_lookup *lookup);
 /* Fills in the answer, marked as stale and with its age. */
 void proxy_lookup_render(const struct proxy_lookup *lookup, struct http_response *response);

@@ -157,6 +157,9 @@ static void give_up(struct relay *relay)
     char text[TEXT_SIZE_MAX];
 
     if (relay->refusal != NULL && !is_unknown) {
+        if (relay->exchange == NULL && relay->request.is_dns) {
+            relay->result = proxy_answer_retain(relay->refusal);
+        }
         answer_render(relay, relay->refusal);
         relay_finish(relay);
         return;
@@ -366,7 +369,9 @@ static bool is_member_failure(const struct relay *relay, const struct proxy_answ
     if (!relay_is_repeatable(relay) && strcmp(outcome, "not-done") != 0) {
         return false;
     }
-    return code == ERROR_NO_LEADER || code == ERROR_NODE_UNAVAILABLE ||
+    /* A member of the previous release lacks the route for DNS. */
+    return (relay->request.is_dns && answer->status == HTTP_STATUS_NOT_FOUND) ||
+           code == ERROR_NO_LEADER || code == ERROR_NODE_UNAVAILABLE ||
            strcmp(outcome, "unknown") == 0 ||
            (answer->status == HTTP_STATUS_TOO_MANY_REQUESTS &&
             proxy_answer_number(answer, "Retry-After") == 1);

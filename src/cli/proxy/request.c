@@ -116,7 +116,7 @@ static void query_read(struct proxy_request *request)
             request->is_lookup &= rk_parse_flag_word(query.value) == RK_FLAG_NO;
         } else if (query_is(&query, "stale") || query_is(&query, "cached")) {
             request->allows_stale |= rk_parse_flag_word(query.value) != RK_FLAG_NO;
-        } else if (request->is_lookup && query.raw.size > 0) {
+        } else if (request->is_lookup && query.raw.size > 0 && !query_is(&query, "token")) {
             rk_buf_printf(&request->key, "&%.*s", (int)query.raw.size,
                           (const char *)query.raw.data);
         }
@@ -263,6 +263,7 @@ void proxy_request_init(struct proxy_request *request, const struct http_request
         .is_write = !is_get && http->method != HTTP_OPTIONS,
         .is_stream = starts_with(target, "/v1/watch") || starts_with(target, "/v1/agent/monitor"),
         .is_prepared_query = is_query_execution(target),
+        .is_dns = starts_with(target, PROXY_DNS_PATH),
         .wait_ms = BLOCKING_WAIT_DEFAULT_MS,
     };
     request->is_repeatable = !request->is_write || *header_of(http, "Idempotency-Key") != '\0' ||
@@ -270,7 +271,7 @@ void proxy_request_init(struct proxy_request *request, const struct http_request
     request->is_lookup =
         is_get &&
         (starts_with(target, "/v1/health/") || starts_with(target, "/v1/catalog/") ||
-         request->is_prepared_query) &&
+         request->is_prepared_query || request->is_dns) &&
         cache_control_age_max(header_of(http, "Cache-Control"), &request->age_max_ms);
     rk_buf_init(&request->key, TEXT_SIZE_MAX);
     if (request->is_lookup) {

@@ -28,6 +28,7 @@ struct proxy_request {
     bool may_drain;  /* it changes maintenance, or deregisters an instance */
     bool takes_node; /* an agent route with ?node= */
     bool is_prepared_query;
+    bool is_dns;         /* it is for PROXY_DNS_PATH */
     bool allows_stale;   /* it has ?stale or ?cached */
     bool is_lookup;      /* a lookup of services that may get an old answer in an outage */
     uint64_t index;      /* ?index, or 0 */

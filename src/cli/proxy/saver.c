@@ -13,6 +13,7 @@
 
 struct job {
     char *text; /* or NULL */
+    size_t size;
     bool outdates;
     uint64_t date_ms; /* or 0 */
 };
@@ -52,8 +53,9 @@ static bool overwrite(const char *path, const char *text)
 static void job_run(struct proxy_saver *saver, struct job *job)
 {
     if (job->text != NULL) {
-        const int error = durable_file_write(saver->path, saver->mode, (uid_t)-1, (gid_t)-1,
-                                             rk_bytes_of(job->text));
+        const int error =
+            durable_file_write(saver->path, saver->mode, (uid_t)-1, (gid_t)-1,
+                               (struct rk_bytes){(const uint8_t *)job->text, (uint32_t)job->size});
         if (error != 0 && error != saver->error) {
             cli_note(saver->cli, "cannot write %s: %s", saver->path, strerror(error));
         }
@@ -88,6 +90,7 @@ static void *thread_main(void *context)
         if (saver->is_writing) {
             free(job.text);
             job.text = saver->next.text;
+            job.size = saver->next.size;
         }
         job.outdates |= saver->next.outdates;
         job.date_ms = saver->next.date_ms;
@@ -135,13 +138,24 @@ void proxy_saver_free(struct proxy_saver *saver)
     }
 }
 
-void proxy_saver_write(struct proxy_saver *saver, char *text, bool outdates)
+static void job_set(struct proxy_saver *saver, char *data, size_t size, bool outdates)
 {
     (void)pthread_mutex_lock(&saver->mutex);
     free(saver->next.text);
-    saver->next.text = text;
+    saver->next.text = data;
+    saver->next.size = size;
     saver->next.outdates |= outdates;
     wake_and_unlock(saver);
+}
+
+void proxy_saver_write(struct proxy_saver *saver, char *text, bool outdates)
+{
+    job_set(saver, text, text != NULL ? strlen(text) : 0, outdates);
+}
+
+void proxy_saver_write_bytes(struct proxy_saver *saver, void *data, size_t size)
+{
+    job_set(saver, data, size, false);
 }
 
 void proxy_saver_date(struct proxy_saver *saver, uint64_t unix_ms)

@@ -34,6 +34,8 @@ as_root PUT 'acl/bootstrap?insecure-peers' "{\"BootstrapSecret\": \"${ID}0\"}"
 as_root PUT acl/policy '{"Name": "dns", "Rules": "service_prefix web {policy=read} node h1 {policy=read}"}'
 policy=$(jq -r .ID <<<"$BODY")
 as_root PUT acl/token "{\"SecretID\": \"${ID}1\", \"Policies\": [{\"Name\": \"dns\"}]}"
+echo "${ID}1" >"$WORK/token"
+dns_proxy_start --default-token-file "$WORK/token"
 register h1 127.0.1.1 web
 register h2 127.0.1.2 web ', "Address": "127.0.2.2", "TaggedAddresses": {"lan_ipv6": {"Address": "fd00::22"}}'
 register h1 127.0.1.1 db ', "Address": "127.0.2.1"'

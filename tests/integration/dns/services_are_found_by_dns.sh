@@ -1,5 +1,5 @@
 #!/bin/bash
-# Healthy services resolve at every member over UDP and TCP, even while there is no leader.
+# Healthy services resolve at every member and at a proxy, over UDP and TCP, even while there is no leader.
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
 
@@ -32,6 +32,7 @@ for i in 1 2 3; do
 done
 cluster_start
 catalog_wait
+dns_proxy_start
 registers h1 10.0.0.1 passing
 registers h2 10.0.0.2 warning
 registers h3 10.0.0.3 critical
