@@ -164,6 +164,9 @@ static enum cli_exit command_run(struct cli *cli, const char *addr, struct args 
         if (defaults.is_unlisted && args->ca == NULL && getenv("RAFTKV_CA") == NULL) {
             defaults_extend(cli, chosen, &defaults);
         }
+        if (strcmp(args->words[0], "app") == 0 && args->words_count > 2) {
+            defaults_choose_app(&defaults, args->words[2]);
+        }
         if (!credentials_load(cli, args, &defaults,
                               !args_list_contains(command->flags, ARGS_NO_TOKEN))) {
             return CLI_USAGE;

@@ -210,13 +210,13 @@
                 ARGS_TIMEOUT, ARGS_MESSAGE),                                                       \
       cmd_cluster_invite,                                                                          \
       "{NAME=HOST[,HOST]... [--renew] | --app NAME | --service NAME... [--host-prefix PREFIX] "    \
-      "[--local-checks]} "                                                                         \
+      "[--local-checks] [--app NAME]} "                                                            \
       "[--policy NAME]... [--machine NAME] [--private DIR] [--dir DIR] [-m TEXT]",                 \
       "Write an invitation that adds a member, replaces a dead one, renews a certificate, or "     \
-      "lets a machine run an app or services.")                                                    \
+      "lets a machine run an app, services or both.")                                              \
     X("cluster", "join", 0, 0,                                                                     \
-      ARGS_LIST(ARGS_OFFLINE, ARGS_DIR, ARGS_NODE, ARGS_PORT, ARGS_TIMEOUT), cmd_cluster_join,     \
-      "[--dir DIR] [--node NODE] [--port N] [--timeout TIME]",                                     \
+      ARGS_LIST(ARGS_OFFLINE, ARGS_DIR, ARGS_NODE, ARGS_PORT, ARGS_NEW_TOKEN, ARGS_TIMEOUT),       \
+      cmd_cluster_join, "[--dir DIR] [--node NODE] [--port N] [--new-token] [--timeout TIME]",     \
       "Set this machine up from the invitation on standard input, and wait until it is ready.")    \
     X("completion", NULL, 1, 1, ARGS_LIST(ARGS_OFFLINE), cmd_completion, "bash | zsh | fish",      \
       "Print a shell completion script for raftkv.")                                               \

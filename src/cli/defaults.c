@@ -94,6 +94,19 @@ static bool sibling_find(const char *path, const char *name, char ret[PATH_MAX])
            access(ret, R_OK) == 0;
 }
 
+void defaults_choose_app(struct defaults *defaults, const char *app)
+{
+    const char *base = strrchr(defaults->token_file, '/');
+    char name[PATH_MAX];
+    char path[PATH_MAX];
+
+    (void)snprintf(name, sizeof(name), "apps/%s.token", app);
+    if (base != NULL && strcmp(base, "/proxy.token") == 0 &&
+        sibling_find(defaults->token_file, name, path)) {
+        memcpy(defaults->token_file, path, sizeof(path));
+    }
+}
+
 bool defaults_find_file(const char *addr, const char *name, char ret[PATH_MAX])
 {
     struct defaults defaults;

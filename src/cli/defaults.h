@@ -31,6 +31,9 @@ bool defaults_are_listed(const char *addr, const char *list);
  * Returns false, with errno set, if RAFTKV_CLIENT_ENV is unreadable. */
 bool defaults_load(const char *addr, struct defaults *ret);
 
+/* If the default token is the proxy's, and the machine has a token for `app`, makes that one the default. */
+void defaults_choose_app(struct defaults *defaults, const char *app);
+
 /* Finds the readable file `name` beside client.env. Returns false if there is none, or if the defaults do not apply to
  * the nodes of `addr`, which is the value of --addr or NULL. */
 bool defaults_find_file(const char *addr, const char *name, char ret[PATH_MAX]);
@@ -44,6 +47,7 @@ bool defaults_host_name(const char *prefix, char ret[RK_NODE_NAME_SIZE_MAX + 1])
 const char *defaults_machine_name(const char *beside);
 
 #define DEFAULTS_LOCAL_CHECKS "RAFTKV_PROXY_LOCAL_CHECKS" /* "true" stands for --local-checks */
+#define DEFAULTS_DNS_LISTEN   "RAFTKV_PROXY_DNS_LISTEN"   /* stands for --dns-listen */
 
 /* Copies the variable `name`, or else that setting of the proxy.env next to the file `beside`, which may be NULL. Stores "" if
  * neither has it. */

@@ -83,7 +83,7 @@
     VALUE(APP, "app", "NAME", IDENTITIES, app_identities,                                          \
           "Grant the permissions that the instances of the app NAME need. May be repeated.",       \
           USES(IN("cluster invite",                                                                \
-                  "Invite a machine that only runs the app NAME, instead of a member.")))          \
+                  "Invite a machine that runs the app NAME, with a token of its own.")))           \
     VALUE(AT, "at", "POINT", POINT, at,                                                            \
           "Read from the history, as of POINT: an index, an RFC 3339 time, or an age such as 1h.") \
     VALUE(                                                                                         \
@@ -363,6 +363,8 @@
           .default_value = "10s")                                                                  \
     VALUE(NAME, "name", "PREFIX", NAME, name,                                                      \
           "Show only the events of objects whose names begin with PREFIX.")                        \
+    SWITCH(NEW_TOKEN, "new-token",                                                                 \
+           "Take the invitation's tokens, even if the machine has tokens with the same rights.")   \
     SWITCH(NO_EXCLUDE, "no-exclude", "Clear the list of excluded prefixes.")                       \
     SWITCH(NO_IDENTITIES, "no-identities",                                                         \
            "Remove all existing service, node and app identities.")                                \

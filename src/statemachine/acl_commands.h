@@ -19,8 +19,9 @@
 struct sm_command_acl {
     enum acl_table table;
     struct rk_uuid id;
-    raft_index index;       /* create index of the replaced object, or last bootstrap index, or 0 */
-    struct rk_bytes record; /* empty for a deletion */
+    /* The create index of the replaced object, the modify index of the deleted one, the last bootstrap index, or 0. */
+    raft_index index;
+    struct rk_bytes record;     /* empty for a deletion */
     struct rk_bytes management; /* bootstrap only: the global-management record */
 };
 

@@ -20,5 +20,6 @@ struct sm_rules sm_rules_at(uint32_t feature_level)
         .spares_other_roles = feature_level >= 13,
         .measures_recorded_keys = feature_level >= 15,
         .protects_queued_locks = feature_level >= 15,
+        .checks_acl_deletions = feature_level >= 15,
     };
 }

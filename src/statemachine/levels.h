@@ -46,6 +46,7 @@ struct sm_rules {
     bool
         measures_recorded_keys; /* unrecorded keys do not make a recursive delete too large for the history */
     bool protects_queued_locks; /* see sm_lock_protect() */
+    bool checks_acl_deletions;  /* a deletion with an index spares an object that has changed */
 };
 
 struct sm_rules sm_rules_at(uint32_t feature_level);

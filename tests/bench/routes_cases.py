@@ -215,6 +215,8 @@ def acl() -> Iterator[Case]:
     yield Case("POST acl/oidc/callback", proof | {"State": "$State", "Code": "$Code"},
                [step("POST acl/oidc/auth-url", proof | {"RedirectURI": REDIRECT}), authorize])
     yield Case("PUT acl/machine", {"Node": "machine-$n"}, work=HOST_NAMES)
+    yield Case("PUT acl/invitation")
+    yield Case("DELETE acl/invitation", status=409)
     yield Case("PUT acl/config", {"ReadableSecrets": False})
     for method in "GET", "PUT", "POST", "DELETE":
         yield Case(f"{method} acl/replication", status=400)

@@ -199,6 +199,10 @@ class Tour:
         token = self.send("POST", "acl/login", {"AuthMethod": "ci", "BearerToken": jwt.decode()})
         self.get(f"acl/token/{token['AccessorID']}?expanded", "acl/policy/name/global-management")
         self.send("PUT", "acl/machine", {"Node": "worker7"})
+        self.send("PUT", "acl/invitation")
+        self.send("PUT", "acl/policy", {"Name": "raftkv-unused-invitation"})
+        unused = self.send("PUT", "acl/token", {"Policies": [{"Name": "raftkv-unused-invitation"}]})
+        self.send("DELETE", "acl/invitation", token=unused["SecretID"])
         self.send("POST", "acl/logout", token=token["SecretID"])
         for path in rule, method, role:
             self.send("DELETE", path)

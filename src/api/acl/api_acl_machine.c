@@ -1,18 +1,23 @@
 /* PUT /v1/acl/machine binds the token of an invitation to the name of its machine, which the inviter does not know.
  *
  * The token trades PROXY_UNNAMED_POLICY for an ordinary policy with rules for that name. This takes two log entries, and a
- * request makes one, so the caller repeats its request until the status is 200. */
+ * request makes one, so the caller repeats its request until the status is 200.
+ *
+ * /v1/acl/invitation settles a token with PROXY_UNUSED_POLICY, which no machine holds yet. PUT accepts it by removing that policy,
+ * as a claim does. DELETE discards it, unless it has changed in the meantime, so only one of the two can succeed. */
 #include <stdio.h>
 
 #include "api/acl/api_acl.h"
 #include "api/answer.h"
 #include "api/catalog/machine.h"
+#include "api/error.h"
 #include "api/extra.h"
 #include "api/propose.h"
 #include "api/router.h"
 #include "base/clock.h"
 #include "base/crc32c.h"
 #include "base/equal.h"
+#include "base/feature_levels.h"
 #include "base/net/http_status.h"
 #include "base/net/local_proxy.h"
 #include "base/net/origin.h"
@@ -122,26 +127,44 @@ static void policy_fill(struct claim *claim)
     rk_buf_printf(&fields[ACL_DESCRIPTION], "Lets a proxy stand for %s", claim->name);
 }
 
-static enum api_action token_bind(struct claim *claim, struct acl_item token,
-                                  const struct acl_item *unnamed, const struct acl_item *policy)
+/* With a machine's `policy`, also exchanges PROXY_UNNAMED_POLICY for it. */
+static enum api_action token_accept(struct api_call *call, struct acl_item token,
+                                    const struct acl_item *policy)
 {
-    const struct omap_node *rows = claim->form.call->root->registry.rows;
     struct rk_bytes rest = token.fields[ACL_POLICY_LINKS];
-    struct rk_uuid links[ACL_LINKS_MAX] = {policy->id};
-    uint32_t count = 1;
+    struct rk_uuid links[ACL_LINKS_MAX];
+    uint32_t count = 0;
 
-    for (struct acl_item old; acl_link_next(rows, ACL_POLICIES, &rest, &old);) {
-        if (!rk_uuid_equal(&old.id, &unnamed->id) && !rk_uuid_equal(&old.id, &policy->id)) {
+    if (policy != NULL) {
+        links[count++] = policy->id;
+    }
+    for (struct acl_item old;
+         acl_link_next(call->root->registry.rows, ACL_POLICIES, &rest, &old);) {
+        const struct rk_bytes name = old.fields[ACL_HANDLE];
+        if (!rk_bytes_equal_text(name, PROXY_UNUSED_POLICY) &&
+            (policy == NULL || (!rk_bytes_equal_text(name, PROXY_UNNAMED_POLICY) &&
+                                !rk_uuid_equal(&old.id, &policy->id)))) {
             links[count++] = old.id;
         }
     }
     token.fields[ACL_POLICY_LINKS] =
         (struct rk_bytes){(const uint8_t *)links, count * RK_UUID_SIZE};
-    return acl_propose_unguarded(claim->form.call, &token);
+    return acl_propose_unguarded(call, &token);
 }
 
-static enum api_action grant(struct claim *claim, const struct acl_item *token,
-                             const struct acl_item *unnamed)
+/* Finds the caller's token, if it has the policy `name`. */
+static bool token_find(const struct api_call *call, const char *name, struct acl_item *ret)
+{
+    const struct omap_node *rows = call->root->registry.rows;
+    struct acl_item policy;
+
+    return call->access->secret != NULL &&
+           acl_get(rows, ACL_TOKENS, call->access->token.rights.accessor, ret) &&
+           acl_find(rows, ACL_POLICIES, rk_bytes_of(name), &policy) &&
+           acl_links_have(ret->fields[ACL_POLICY_LINKS], &policy.id);
+}
+
+static enum api_action grant(struct claim *claim, const struct acl_item *token)
 {
     struct acl_form *form = &claim->form;
     const struct omap_node *rows = form->call->root->registry.rows;
@@ -151,7 +174,7 @@ static enum api_action grant(struct claim *claim, const struct acl_item *token,
     if (acl_find(rows, ACL_POLICIES, rk_buf_bytes(&form->fields[ACL_HANDLE]), &policy)) {
         return rk_bytes_equal(policy.fields[ACL_POLICY_TEXT],
                               rk_buf_bytes(&form->fields[ACL_POLICY_TEXT]))
-                   ? token_bind(claim, *token, unnamed, &policy)
+                   ? token_accept(form->call, *token, &policy)
                    : answer_text(form->response, HTTP_STATUS_FORBIDDEN,
                                  "This machine's policy has been changed; rename or delete it");
     }
@@ -176,14 +199,9 @@ static enum api_action claim_run(struct claim *claim)
     struct api_call *call = claim->form.call;
     struct http_response *response = claim->form.response;
     const struct acl_rights *rights = &call->access->token.rights;
-    const struct omap_node *rows = call->root->registry.rows;
     struct acl_item token;
-    struct acl_item unnamed;
     struct rk_json json;
-    const bool may_claim =
-        call->access->secret != NULL && acl_get(rows, ACL_TOKENS, rights->accessor, &token) &&
-        acl_find(rows, ACL_POLICIES, rk_bytes_of(PROXY_UNNAMED_POLICY), &unnamed) &&
-        acl_links_have(token.fields[ACL_POLICY_LINKS], &unnamed.id);
+    const bool may_claim = token_find(call, PROXY_UNNAMED_POLICY, &token);
 
     if (!proxy_name_is_valid(claim->name)) {
         return answer_text(response, HTTP_STATUS_BAD_REQUEST, "Node must have " PROXY_NAME_RULE);
@@ -196,7 +214,7 @@ static enum api_action claim_run(struct claim *claim)
         return answer_text(response, HTTP_STATUS_CONFLICT, "Another machine has this name");
     }
     if (may_claim) {
-        return grant(claim, &token, &unnamed);
+        return grant(claim, &token);
     }
     answer_json_begin(call, response, &json);
     rk_json_object_begin(&json);
@@ -237,7 +255,48 @@ static void claim_finish(struct api_call *call, const struct sm_result *result,
     answer_text(response, PROXY_CLAIM_CONTINUES, "Repeat the request");
 }
 
+static enum api_action invitation_begin(struct api_call *call, const struct node_view *node,
+                                        struct http_response *response)
+{
+    struct acl_item token;
+    const bool is_unused = token_find(call, PROXY_UNUSED_POLICY, &token);
+
+    (void)node;
+    if (call->route->method == HTTP_PUT) {
+        return is_unused ? token_accept(call, token, NULL) : API_RESPOND;
+    }
+    if (!is_unused) {
+        return answer_text(response, HTTP_STATUS_CONFLICT, "A machine may hold this token");
+    }
+    if (call->root->feature_level < RK_FEATURE_LEVEL_MAX) {
+        return answer_error(response, error_http_status(RK_BEHIND), ERROR_FEATURE_LEVEL_TOO_LOW,
+                            "This needs feature level 15. Upgrade every member first");
+    }
+    const struct sm_command command = {
+        .type = SM_COMMAND_ACL_REMOVE,
+        .acl = {.table = ACL_TOKENS, .id = token.id, .index = token.modify_index}};
+    return propose(call, &command, 0);
+}
+
+static void invitation_finish(struct api_call *call, const struct sm_result *result,
+                              struct http_response *response)
+{
+    (void)call;
+    if (!result->accepted) {
+        answer_text(response, HTTP_STATUS_CONFLICT, "Another machine has used this invitation");
+    }
+}
+
+#define INVITATION(method_)                                                            \
+    {                                                                                  \
+        .method = (method_), .path = "/v1/acl/invitation", .needs = NEEDS_ANY_TOKEN,   \
+        .body_limit = BODY_IGNORED, .is_of_acl = true, .parameters = PARAMETERS_LOCAL, \
+        .begin = invitation_begin, .finish_write = invitation_finish                   \
+    }
+
 const struct api_route acl_machine_routes[] = {
+    INVITATION(HTTP_PUT),
+    INVITATION(HTTP_DELETE),
     {.method = HTTP_PUT,
      .path = "/v1/acl/machine",
      .needs = NEEDS_TO_WRITE(NODE),

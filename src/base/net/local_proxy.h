@@ -51,9 +51,10 @@
 #define PROXY_REPLACED_CHECK "_raftkv_replaced:"
 #define PROXY_DEAD_CHECK     "_raftkv_dead:" /* the same while the machine is gone, and may return */
 
-#define PROXY_UNNAMED_POLICY  "raftkv-unnamed-machine" /* its tokens may claim one name */
-#define PROXY_MACHINE_POLICY  "raftkv-machine-"        /* begins the name of one machine's policy */
-#define PROXY_GROUP_POLICY    "raftkv-machines-"       /* the same for a prefix of host names */
+#define PROXY_UNNAMED_POLICY  "raftkv-unnamed-machine"   /* its tokens may claim one name */
+#define PROXY_UNUSED_POLICY   "raftkv-unused-invitation" /* its tokens may delete themselves */
+#define PROXY_MACHINE_POLICY  "raftkv-machine-"  /* begins the name of one machine's policy */
+#define PROXY_GROUP_POLICY    "raftkv-machines-" /* the same for a prefix of host names */
 #define PROXY_SELF_AGENT      "/self" /* an agent rule with this name allows only /v1/agent/self */
 #define PROXY_HOLDERS_SESSION "/holders" /* names a session rule: see api/machine_rights.h */
 

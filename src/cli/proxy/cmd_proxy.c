@@ -247,7 +247,7 @@ static bool is_loopback_port(const char *address)
 /* Another machine would look up names with this one's token. */
 static enum cli_exit dns_listen_take(struct loop *loop, struct cli *cli, const struct args *args)
 {
-    defaults_proxy_setting(args->members_file, "RAFTKV_PROXY_DNS_LISTEN", loop->dns_listen,
+    defaults_proxy_setting(args->members_file, DEFAULTS_DNS_LISTEN, loop->dns_listen,
                            sizeof(loop->dns_listen));
     if (args->dns_listen != NULL) {
         (void)snprintf(loop->dns_listen, sizeof(loop->dns_listen), "%s", args->dns_listen);

@@ -9,11 +9,13 @@
 #include "base/clock.h"
 #include "base/crc32c.h"
 #include "base/equal.h"
+#include "base/feature_levels.h"
 #include "base/net/http_status.h"
 #include "base/net/local_proxy.h"
 #include "cli/defaults.h"
 #include "cli/input.h"
 #include "cli/security/acl_grants.h"
+#include "cli/setup/machine_token.h"
 #include "cli/setup/member_files.h"
 #include "cli/setup/node_process.h"
 #include "cli/setup/private_folder.h"
@@ -38,6 +40,8 @@ static const struct policy lookup_policy = {
     "service_prefix \"\" { policy = \"read\" }\nnode_prefix \"\" { policy = \"read\" }\n"};
 static const struct policy unnamed_policy = {PROXY_UNNAMED_POLICY,
                                              "Lets an invited machine claim one name", ""};
+static const struct policy unused_policy = {
+    PROXY_UNUSED_POLICY, "Marks the token of an invitation that no machine has used", ""};
 /* api/machine_rights.h describes the rule. It is not in a service's policy, which earlier tokens share. */
 static const struct policy holders_policy = {
     "raftkv-lock-holders", "Lets an invited machine see who holds or waits for its locks",
@@ -401,24 +405,36 @@ static bool services_grant(struct invite *invite, const struct args *args, json_
     return is_done && (!has_room(token) || policy_attach(&invite->site, &holders_policy, token));
 }
 
-static bool programs_invite(struct invite *invite, const struct args *args)
+/* With services, --policy is theirs. Neither token gets the other's grants. */
+static json_t *token_draft(const struct args *args, bool is_app)
 {
-    const bool is_app = args_has(args, ARGS_APP);
     const struct args_list *names = is_app ? &args->app_identities : &args->services;
-    char list[ADDRESS_LIST_SIZE] = "";
     char description[512];
 
-    /* Programs use the first node that responds, so each machine gets another order. */
-    member_addresses_add(invite, (size_t)(rk_random_u64() % UINT16_MAX), list);
-    invitation_set(&invite->invitation, INVITATION_ADDRESSES, rk_bytes_of(list));
     (void)snprintf(description, sizeof(description), "%s%s runs %s%s (raftkv cluster)",
                    args->machine != NULL ? args->machine : "A machine",
                    args->machine != NULL ? ", which" : " that", names->values[0],
                    names->count > 1 ? " and other services" : "");
     json_t *token = acl_grants_apply(
         args, json_pack("{sss[]s[]}", "Description", description, "Policies", "ServiceIdentities"));
-    if (!(is_app ? app_grant(invite, names->values[0], token)
-                 : services_grant(invite, args, token))) {
+    if (!is_app) {
+        (void)json_object_del(token, "TemplatedPolicies");
+    } else if (args_has(args, ARGS_SERVICE)) {
+        (void)json_array_clear(json_object_get(token, "Policies"));
+    }
+    return token;
+}
+
+static bool program_token_add(struct invite *invite, const struct args *args, bool is_app,
+                              bool may_discard)
+{
+    const bool is_second = is_app && args_has(args, ARGS_SERVICE);
+    json_t *token = token_draft(args, is_app);
+    char text[64];
+
+    if (!(is_app ? app_grant(invite, args->app_identities.values[0], token)
+                 : services_grant(invite, args, token)) ||
+        (may_discard && has_room(token) && !policy_attach(&invite->site, &unused_policy, token))) {
         json_decref(token);
         return false;
     }
@@ -426,13 +442,34 @@ static bool programs_invite(struct invite *invite, const struct args *args)
     if (made == NULL) {
         return false;
     }
-    char accessor[64];
-    reply_take_text(made, "AccessorID", accessor, sizeof(accessor));
-    invitation_set(&invite->invitation, INVITATION_TOKEN, reply_bytes(made, "SecretID"));
+    invitation_set(&invite->invitation, is_second ? INVITATION_APP_TOKEN : INVITATION_TOKEN,
+                   reply_bytes(made, "SecretID"));
+    machine_token_digest(made, text);
+    invitation_set(&invite->invitation, is_app ? INVITATION_APP_DIGEST : INVITATION_SERVICES_DIGEST,
+                   rk_bytes_of(text));
+    reply_take_text(made, "AccessorID", text, sizeof(text));
     json_decref(made);
-    fprintf(invite->site.cli->err, "To revoke this %s's token: raftkv acl token delete %s\n",
-            args->host_prefix != NULL ? "group" : "machine", accessor);
+    fprintf(invite->site.cli->err, "To revoke this %s's token%s: raftkv acl token delete %s\n",
+            args->host_prefix != NULL ? "group" : "machine", is_second ? " for the app" : "", text);
     return true;
+}
+
+static bool programs_invite(struct invite *invite, const struct args *args)
+{
+    json_t *status = requests_fetch(&invite->site, "GET", "/v1/status/node", NULL);
+    const bool is_known = status != NULL;
+    /* A group's invitation is meant for further machines, and an older member cannot record that one is used. */
+    const bool may_discard = args->host_prefix == NULL &&
+                             reply_take_number(status, "feature_level") >= RK_FEATURE_LEVEL_MAX;
+    char list[ADDRESS_LIST_SIZE] = "";
+
+    json_decref(status);
+    /* Programs use the first node that responds, so each machine gets another order. */
+    member_addresses_add(invite, (size_t)(rk_random_u64() % UINT16_MAX), list);
+    invitation_set(&invite->invitation, INVITATION_ADDRESSES, rk_bytes_of(list));
+    return is_known &&
+           (!args_has(args, ARGS_SERVICE) || program_token_add(invite, args, false, may_discard)) &&
+           (!args_has(args, ARGS_APP) || program_token_add(invite, args, true, may_discard));
 }
 
 /* -- the command -- */
@@ -470,7 +507,7 @@ static enum cli_exit usage_check(const struct cli *cli, const struct args *args,
     const struct args_list *apps = &args->app_identities;
     const bool is_member = args->words[2] != NULL;
 
-    if (apps->count + args_has(args, ARGS_SERVICE) + is_member != 1 ||
+    if (apps->count > 1 || args_has(args, ARGS_APP, ARGS_SERVICE) == is_member ||
         (is_member && args_has(args, ARGS_POLICY, ARGS_MACHINE)) ||
         (args_has(args, ARGS_HOST_PREFIX, ARGS_LOCAL_CHECKS) && !args_has(args, ARGS_SERVICE))) {
         return cli_usage(cli, args);

@@ -7,6 +7,7 @@
 #include "cli/setup/admission.h"
 #include "cli/setup/backups.h"
 #include "cli/setup/local_proxy.h"
+#include "cli/setup/machine_token.h"
 #include "cli/setup/member_files.h"
 #include "cli/setup/node_process.h"
 #include "cli/setup/private_folder.h"
@@ -61,34 +62,75 @@ static bool client_prepare(const struct join *join)
             site_install(site, "ca.pem", SITE_PUBLIC, join->invitation.fields[INVITATION_CA]));
 }
 
-static bool app_join(struct join *join)
+static bool app_install(const struct join *join, struct machine_token *token)
 {
     const struct site *site = &join->site;
     char *const *fields = join->invitation.fields;
-    struct path name;
+    const char *file = token->file.text;
     struct path old;
-
-    (void)snprintf(name.text, sizeof(name.text), "apps/%s.token", fields[INVITATION_APP]);
-    const struct path file = site_path(site, name.text);
     const bool has_token =
         site_setting(site, "client.env", "RAFTKV_TOKEN_FILE", old.text, PATH_MAX);
-    if (!client_prepare(join) || !parents_make(site, file) ||
-        !site_write(site, file.text, SITE_SECRET, rk_bytes_of(fields[INVITATION_TOKEN])) ||
-        !member_files_set_client(site, fields[INVITATION_ADDRESSES],
-                                 has_token ? NULL : file.text)) {
+
+    if (!parents_make(site, token->file) || !machine_token_install(token, SITE_SECRET) ||
+        (fields[INVITATION_GRANTS] == NULL &&
+         !member_files_set_client(site, fields[INVITATION_ADDRESSES], has_token ? NULL : file))) {
         return false;
     }
     fprintf(site->cli->out,
             "This machine can run %s. Its token is in %s, and the addresses and the CA are in "
             "%s/client.env.\n",
-            fields[INVITATION_APP], file.text, site->directory.text);
-    if (has_token && strcmp(old.text, file.text) != 0) {
+            fields[INVITATION_APP], file, site->directory.text);
+    if (has_token && strcmp(old.text, file) != 0 &&
+        strcmp(old.text, site_path(site, "proxy.token").text) != 0) {
         fprintf(site->cli->out,
                 "The default token is still %s. For %s, pass --token-file '%s', or change "
                 "RAFTKV_TOKEN_FILE in client.env.\n",
-                old.text, fields[INVITATION_APP], file.text);
+                old.text, fields[INVITATION_APP], file);
     }
     return true;
+}
+
+/* The CA has a temporary name, because the machine's own files must not change before the checks have passed. */
+static bool tokens_choose(struct join *join, struct machine_token *proxy, struct machine_token *app)
+{
+    struct site *site = &join->site;
+    char *const *fields = join->invitation.fields;
+    const bool has_services = fields[INVITATION_GRANTS] != NULL;
+
+    join->ca = site_path(site, "ca.pem.part");
+    const bool is_done =
+        site_write(site, join->ca.text, SITE_PUBLIC, rk_bytes_of(fields[INVITATION_CA])) &&
+        requests_connect(site->cli, fields[INVITATION_ADDRESSES], join->ca.text,
+                         fields[INVITATION_TOKEN]) &&
+        (!has_services || machine_token_choose(proxy, fields[INVITATION_TOKEN],
+                                               fields[INVITATION_SERVICES_DIGEST])) &&
+        (fields[INVITATION_APP] == NULL ||
+         machine_token_choose(app, fields[has_services ? INVITATION_APP_TOKEN : INVITATION_TOKEN],
+                              fields[INVITATION_APP_DIGEST]));
+    const bool is_removed = site_remove(site, join->ca.text);
+    join->ca = site_path(site, "ca.pem");
+    return is_done && is_removed;
+}
+
+static bool programs_join(struct join *join, const struct args *args)
+{
+    struct site *site = &join->site;
+    const struct invitation *invitation = &join->invitation;
+    const char *name = invitation->fields[INVITATION_APP];
+    const bool has_services = invitation_kind(invitation) == INVITATION_FOR_SERVICES;
+    struct machine_token proxy = {.site = site, .wants_new = args_has(args, ARGS_NEW_TOKEN)};
+    struct machine_token app = proxy;
+    struct path file;
+
+    (void)snprintf(file.text, sizeof(file.text), "apps/%s.token", name != NULL ? name : "");
+    proxy.file = site_path(site, "proxy.token");
+    app.file = site_path(site, file.text);
+    app.may_be_offline = !has_services;
+    return (!has_services || local_proxy_check(site, invitation)) &&
+           tokens_choose(join, &proxy, &app) && client_prepare(join) &&
+           (!has_services ||
+            local_proxy_set_up(&proxy, invitation, (uint16_t)args->port, args->node)) &&
+           (name == NULL || app_install(join, &app));
 }
 
 /* -- a renewal -- */
@@ -196,7 +238,7 @@ static void keys_warn(struct site *site)
     }
 }
 
-/* The CA has a temporary name, because the machine's own files must not change before the checks have passed. */
+/* The CA has a temporary name, as in tokens_choose(). */
 static bool member_create(struct join *join)
 {
     struct site *site = &join->site;
@@ -293,7 +335,12 @@ static bool join_run(struct join *join, const struct args *args)
     struct site *site = &join->site;
     const struct invitation *invitation = &join->invitation;
     const enum invitation_kind kind = invitation_kind(invitation);
+    const bool is_for_programs = kind == INVITATION_FOR_APP || kind == INVITATION_FOR_SERVICES;
 
+    if (args_has(args, ARGS_NEW_TOKEN) && !is_for_programs) {
+        cli_note(site->cli, "--new-token needs an invitation with --service or --app");
+        return false;
+    }
     if (args_has(args, ARGS_PORT) && kind != INVITATION_FOR_SERVICES) {
         cli_note(site->cli, "--port is the proxy's port, and needs an invitation with --service");
         return false;
@@ -313,12 +360,8 @@ static bool join_run(struct join *join, const struct args *args)
         !private_folder_protect(site) || !member_files_check_cluster(site, invitation)) {
         return false;
     }
-    if (kind == INVITATION_FOR_APP) {
-        return app_join(join);
-    }
-    if (kind == INVITATION_FOR_SERVICES) {
-        return local_proxy_check(site, invitation) && client_prepare(join) &&
-               local_proxy_set_up(site, invitation, (uint16_t)args->port, args->node);
+    if (is_for_programs) {
+        return programs_join(join, args);
     }
     if (!member_files_check_member(site, invitation)) {
         return false;

@@ -19,6 +19,7 @@ enum { SIZE_MAX_BYTES = 1 << 20, HEAD_SIZE = 64 };
 #define VERSION_1    MAGIC "1 "
 #define VERSION_2    MAGIC "2 "
 #define VERSION_3    MAGIC "3 "
+#define VERSION_4    MAGIC "4 "
 
 static bool consists_of(const char *text, const char *allowed)
 {
@@ -85,6 +86,7 @@ enum {
     RENEWAL = 1 << INVITATION_FOR_RENEWAL,
     APP = 1 << INVITATION_FOR_APP,
     SERVICES = 1 << INVITATION_FOR_SERVICES,
+    BOTH = SERVICES << 1, /* services and an app */
 };
 
 static const struct {
@@ -92,6 +94,7 @@ static const struct {
     unsigned required_for;
     bool (*is_valid)(const char *text); /* NULL: checked below, or by raftkvd --check-config */
 } fields[INVITATION_FIELDS_COUNT] = {
+    [INVITATION_APP_TOKEN] = {"AppToken", BOTH, is_token},
     [INVITATION_LOCAL_CHECKS] = {"LocalChecks", 0, NULL},
     [INVITATION_HOST_PREFIX] = {"HostPrefix", 0, invitation_is_host_prefix},
     [INVITATION_CA] = {"CA", MEMBER | RENEWAL | APP | SERVICES, is_certificates},
@@ -106,15 +109,17 @@ static const struct {
     [INVITATION_TOKEN] = {"Token", MEMBER | APP | SERVICES, is_token},
     [INVITATION_APP] = {"App", APP, invitation_is_app},
     [INVITATION_GRANTS] = {"Grants", SERVICES, is_grants},
+    [INVITATION_APP_DIGEST] = {"AppDigest", 0, NULL},
+    [INVITATION_SERVICES_DIGEST] = {"ServicesDigest", 0, NULL},
 };
 
 enum invitation_kind invitation_kind(const struct invitation *invitation)
 {
-    if (invitation->fields[INVITATION_APP] != NULL) {
-        return INVITATION_FOR_APP;
-    }
     if (invitation->fields[INVITATION_GRANTS] != NULL) {
         return INVITATION_FOR_SERVICES;
+    }
+    if (invitation->fields[INVITATION_APP] != NULL) {
+        return INVITATION_FOR_APP;
     }
     return invitation->fields[INVITATION_TOKEN] != NULL ? INVITATION_FOR_MEMBER
                                                         : INVITATION_FOR_RENEWAL;
@@ -146,11 +151,12 @@ void invitation_address(const char *host, const char *port, char ret[INVITATION_
 static bool validate(const struct cli *cli, const struct invitation *invitation)
 {
     const unsigned kind = 1U << invitation_kind(invitation);
+    const unsigned both = kind == SERVICES && invitation->fields[INVITATION_APP] != NULL ? BOTH : 0;
     const char *certificate = invitation->fields[INVITATION_CERTIFICATE];
 
     for (size_t i = 0; i < INVITATION_FIELDS_COUNT; i++) {
         const char *value = invitation->fields[i];
-        if (value == NULL ? (fields[i].required_for & kind) != 0
+        if (value == NULL ? (fields[i].required_for & (kind | both)) != 0
                           : fields[i].is_valid != NULL && !fields[i].is_valid(value)) {
             cli_note(cli, "the invitation's field %s is missing or invalid", fields[i].name);
             return false;
@@ -175,6 +181,9 @@ static bool begins_with(struct rk_bytes text, const char *prefix)
 /* The format number is the lowest that has all fields of the invitation. */
 static const char *version_of(struct rk_bytes body)
 {
+    if (begins_with(body, "{\"AppToken\"")) {
+        return VERSION_4;
+    }
     if (begins_with(body, "{\"LocalChecks\"")) {
         return VERSION_3;
     }

@@ -11,10 +11,15 @@
 #define INVITATION_PEER_PORT   "8300"
 #define INVITATION_DNS_PORT    "8600"
 
-enum { INVITATION_ADDRESS_SIZE = 272, INVITATION_GRANTS_SIZE = 20 << 10 };
+enum {
+    INVITATION_ADDRESS_SIZE = 272,
+    INVITATION_GRANTS_SIZE = 20 << 10,
+    INVITATION_DIGEST_SIZE = 17
+};
 
 enum invitation_field {
-    INVITATION_LOCAL_CHECKS, /* "true"; comes first, and makes the version 3 */
+    INVITATION_APP_TOKEN,    /* beside the services' token; comes first, and makes the version 4 */
+    INVITATION_LOCAL_CHECKS, /* "true"; if it comes first, the version is 3 */
     INVITATION_HOST_PREFIX,  /* of a group of machines; if it comes first, the version is 2 */
     INVITATION_CA,
     INVITATION_ADDRESSES, /* client addresses of the members, separated by commas */
@@ -27,7 +32,9 @@ enum invitation_field {
     INVITATION_DNS_TOKEN,
     INVITATION_TOKEN, /* the programs' token, or a short-lived one that can change the membership */
     INVITATION_APP,
-    INVITATION_GRANTS, /* of a token for services, such as "--service=web --policy=locks" */
+    INVITATION_GRANTS,     /* of a token for services, such as "--service=web --policy=locks" */
+    INVITATION_APP_DIGEST, /* machine_token_digest() of the app's token */
+    INVITATION_SERVICES_DIGEST,
     INVITATION_FIELDS_COUNT,
 };
 
@@ -35,7 +42,7 @@ enum invitation_kind {
     INVITATION_FOR_MEMBER,
     INVITATION_FOR_RENEWAL,
     INVITATION_FOR_APP,
-    INVITATION_FOR_SERVICES,
+    INVITATION_FOR_SERVICES, /* and possibly for an app */
 };
 
 struct invitation {

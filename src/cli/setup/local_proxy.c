@@ -141,6 +141,7 @@ static bool restart(struct local_proxy *proxy, const char *addresses)
     (void)unsetenv("RAFTKV_PROXY_NODE"); /* these would override proxy.env */
     (void)unsetenv("RAFTKV_PROXY_PREFIX");
     (void)unsetenv(DEFAULTS_LOCAL_CHECKS);
+    (void)unsetenv(DEFAULTS_DNS_LISTEN);
     errno = process_spawn(
         (const char *const[]){"/bin/sh", "-c", "echo $$ >\"$0\" && exec \"$@\"", pid.text,
                               program.text, "proxy", "--default-token-file", proxy->token.text,
@@ -184,6 +185,7 @@ static bool responds(const struct local_proxy *proxy, const char *path, char ret
     char url[NODES_URL_SIZE];
 
     (void)snprintf(url, sizeof(url), "http://%s%s", proxy->address, path);
+    credentials_set_token(&proxy->site->cli->credentials, ""); /* the proxy must add its own */
     struct call call = call_begin(proxy->site->cli, "GET", url, NULL);
     const bool is_ok = requests_send(&call, NULL);
     requests_describe(&call, ret_why, REASON_SIZE);
@@ -218,18 +220,37 @@ static uint16_t port_recorded(const struct site *site)
         site_setting(site, settings_name, "PROXY_PORT", text, sizeof(text)) ? text : "");
 }
 
-static bool client_configure(const struct local_proxy *proxy, const char *addresses)
+/* Only for a new proxy, so that the operator's later choice lasts. A member has its own DNS server. */
+static bool dns_enable(const struct local_proxy *proxy)
+{
+    static const char address[] = "127.0.0.1:" INVITATION_DNS_PORT;
+    const struct site *site = proxy->site;
+    struct path old;
+
+    if (path_exists(proxy->token.text) || member_files_exist(site) ||
+        site_setting(site, settings_name, DEFAULTS_DNS_LISTEN, old.text, PATH_MAX)) {
+        return true;
+    }
+    fprintf(site->cli->out, "The proxy answers DNS on %s, unless that port is taken.\n", address);
+    return site_edit(site, settings_name, SITE_PUBLIC,
+                     (const char *const[][2]){{DEFAULTS_DNS_LISTEN, address}, {NULL, NULL}});
+}
+
+static bool client_configure(const struct local_proxy *proxy, const struct invitation *invitation)
 {
     const struct site *site = proxy->site;
     char list[ADDRESS_LIST_SIZE] = "";
     struct path old;
+    const struct path apps = site_path(site, "apps/");
+    /* With an invitation for both, an app's token gives way, because `app` commands still find it. */
     const bool has_token =
-        site_setting(site, "client.env", "RAFTKV_TOKEN_FILE", old.text, PATH_MAX);
+        site_setting(site, "client.env", "RAFTKV_TOKEN_FILE", old.text, PATH_MAX) &&
+        (invitation->fields[INVITATION_APP] == NULL || strstr(old.text, apps.text) != old.text);
 
     if (member_files_exist(site)) {
         member_files_address(site, list);
     }
-    address_list_add(list, addresses);
+    address_list_add(list, invitation->fields[INVITATION_ADDRESSES]);
     return member_files_set_client(site, list, has_token ? NULL : proxy->token.text);
 }
 
@@ -274,10 +295,11 @@ static void result_print(const struct local_proxy *proxy, const struct invitatio
     }
 }
 
-bool local_proxy_set_up(struct site *site, const struct invitation *invitation, uint16_t port,
-                        const char *name)
+bool local_proxy_set_up(struct machine_token *token, const struct invitation *invitation,
+                        uint16_t port, const char *name)
 {
-    struct local_proxy proxy = {.site = site, .token = site_path(site, "proxy.token")};
+    struct site *site = token->site;
+    struct local_proxy proxy = {.site = site, .token = token->file};
     char *const *fields = invitation->fields;
     const uint16_t old_port = port_recorded(site);
     char reason[REASON_SIZE];
@@ -299,7 +321,7 @@ bool local_proxy_set_up(struct site *site, const struct invitation *invitation, 
     name_recorded(site, old_name);
     if (prefix != NULL) {
         (void)defaults_host_name(prefix, proxy.name);
-    } else if (!machine_name_claim(site, invitation, name, running_port, proxy.name)) {
+    } else if (!machine_name_claim(token, name, running_port, proxy.name)) {
         return false;
     }
     /* An invitation without local checks leaves them on, because a firewall may depend on them. */
@@ -311,10 +333,8 @@ bool local_proxy_set_up(struct site *site, const struct invitation *invitation, 
         {"RAFTKV_PROXY_PREFIX", prefix},
         {adds_checks ? DEFAULTS_LOCAL_CHECKS : NULL, "true"},
         {NULL, NULL}};
-    if (!site_edit(site, settings_name, SITE_PUBLIC, settings) ||
-        !site_write(site, proxy.token.text, SITE_NODE_SECRET,
-                    rk_bytes_of(fields[INVITATION_TOKEN])) ||
-        !client_configure(&proxy, fields[INVITATION_ADDRESSES])) {
+    if (!dns_enable(&proxy) || !site_edit(site, settings_name, SITE_PUBLIC, settings) ||
+        !machine_token_install(token, SITE_NODE_SECRET) || !client_configure(&proxy, invitation)) {
         return false;
     }
     /* A running proxy follows the token file. Only one that has lost all members needs the new addresses. */

@@ -16,6 +16,7 @@ enum holder { HOLDER_NONE, HOLDER_SELF, HOLDER_OTHER };
 
 struct claim {
     struct site *site;
+    struct machine_token *token;
     uint16_t proxy_port; /* of this machine's running proxy, or 0 */
     char previous[CREDENTIALS_TOKEN_SIZE];
     char name[RK_NODE_NAME_SIZE_MAX + 1]; /* that was granted */
@@ -142,6 +143,20 @@ static bool holder_wait(const struct claim *claim, const char *name, enum holder
     return true;
 }
 
+/* The machine's token stays only if it covers the same name as before. */
+static bool token_confirm(struct claim *claim, const char *old, const char *name)
+{
+    if (!claim->token->is_kept) {
+        return true;
+    }
+    const long status = strcmp(old, name) == 0 ? claim_run(claim, name) : HTTP_STATUS_FORBIDDEN;
+    if (status == 0 || (status != HTTP_STATUS_OK && !machine_token_replace(claim->token))) {
+        return false;
+    }
+    credentials_set_token(&claim->site->cli->credentials, machine_token_secret(claim->token));
+    return true;
+}
+
 static bool name_settle(struct claim *claim, const char *wanted,
                         char name[RK_NODE_NAME_SIZE_MAX + 1])
 {
@@ -169,7 +184,7 @@ static bool name_settle(struct claim *claim, const char *wanted,
         claim->previous[0] = *name = '\0';
         is_new = true;
     }
-    if (!choose(claim, is_new, name)) {
+    if (!token_confirm(claim, old, name) || !choose(claim, is_new, name)) {
         return false;
     }
     /* Without this machine's check, the instances may be those of the machine that it was copied from. */
@@ -185,16 +200,11 @@ static bool name_settle(struct claim *claim, const char *wanted,
     return true;
 }
 
-bool machine_name_claim(struct site *site, const struct invitation *invitation, const char *wanted,
-                        uint16_t proxy_port, char name[RK_NODE_NAME_SIZE_MAX + 1])
+bool machine_name_claim(struct machine_token *token, const char *wanted, uint16_t proxy_port,
+                        char name[RK_NODE_NAME_SIZE_MAX + 1])
 {
-    const struct credentials before = site->cli->credentials;
-    const struct path ca = site_path(site, "ca.pem");
-    struct claim claim = {.site = site, .proxy_port = proxy_port};
-    const bool is_done = requests_connect(site->cli, invitation->fields[INVITATION_ADDRESSES],
-                                          ca.text, invitation->fields[INVITATION_TOKEN]) &&
-                         name_settle(&claim, wanted, name);
+    struct claim claim = {.site = token->site, .token = token, .proxy_port = proxy_port};
 
-    site->cli->credentials = before;
-    return is_done;
+    credentials_set_token(&token->site->cli->credentials, machine_token_secret(token));
+    return name_settle(&claim, wanted, name);
 }

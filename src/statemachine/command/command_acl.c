@@ -17,6 +17,7 @@
 #include "statemachine/command_kind.h"
 #include "statemachine/growth.h"
 #include "statemachine/image/image.h"
+#include "statemachine/levels.h"
 #include "statemachine/sm_internal.h"
 
 enum { FIXED_SIZE = 29, PURGE_FIXED_SIZE = 12, CONFIG_SIZE = 8 };
@@ -192,12 +193,16 @@ static void delete_apply(struct sm *sm, const struct sm_place *place,
                          const struct sm_command *command, struct sm_result *ret)
 {
     struct omap *rows = &sm->registry.rows;
-    struct acl_item method;
+    struct acl_item item;
+    const bool exists = acl_get(rows->root, command->acl.table, command->acl.id, &item);
 
-    (void)ret;
-    if (command->acl.table == ACL_METHODS &&
-        acl_get(rows->root, ACL_METHODS, command->acl.id, &method)) {
-        binding_rules_remove(&sm->registry, &method);
+    if (exists && command->acl.index != 0 && command->acl.index != item.modify_index &&
+        sm_rules_at(sm->feature_level).checks_acl_deletions) {
+        ret->reason = SM_STALE_INDEX;
+        return;
+    }
+    if (exists && command->acl.table == ACL_METHODS) {
+        binding_rules_remove(&sm->registry, &item);
     }
     acl_remove(rows, &sm->registry.orders, command->acl.table, command->acl.id);
     note_change(sm, place->index);

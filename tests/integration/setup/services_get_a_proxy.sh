@@ -31,7 +31,7 @@ as "$(cat m1/private/management.token)" 200 PUT 1 acl/policy --cacert m1/ca.pem 
 
 note "bad flags"
 refused 'repeat the flag' pipe m2 --service=web,mail
-refused 'sage' pipe m2 '--service=web --app=shop'
+refused 'sage' pipe m2 '--service=web --app=shop --app=mail'
 refused 'sage' invite 2 --policy=jobs
 refused 'sage' pipe m2 '--app=shop --local-checks'
 refused 'missing' pipe m2 '--service=web --policy=missing'

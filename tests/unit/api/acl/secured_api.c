@@ -79,9 +79,17 @@ static struct rk_bytes unquoted(const char *text)
 
 static void commit(struct api_call *call, struct http_response *response)
 {
-    const struct sm_place place = {.term = 3, .index = ++harness.index, .time_ms = harness.time_ms};
+    void (*const meanwhile)(void) = harness.meanwhile;
     struct sm_result result;
 
+    harness.meanwhile = NULL;
+    if (meanwhile != NULL) {
+        meanwhile();
+        rk_buf_reset(&secured.headers);
+        rk_buf_reset(&secured.frame);
+        rk_buf_reset(&response_body);
+    }
+    const struct sm_place place = {.term = 3, .index = ++harness.index, .time_ms = harness.time_ms};
     rk_buf_append(&secured.frame, call->frame.data, call->frame.size);
     ck_assert_int_eq(
         sm_apply(harness.sm, &place, rk_frame_body(rk_buf_bytes(&call->frame)), &result), RK_OK);
