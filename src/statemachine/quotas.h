@@ -10,9 +10,10 @@
 #include "registry/quota_row.h"
 
 enum { SM_QUOTAS_MAX = 256 };
+#define SM_QUOTA_KEPT UINT64_MAX /* in a command, a limit that stays as it is */
 
-/* Also the payload of SM_COMMAND_QUOTA_SET, which replaces both limits, and of SM_COMMAND_QUOTA_DELETE, in which they are 0.
- * Rejections: SM_TOO_MANY_SERVICES (SM_QUOTAS_MAX), SM_KEY_MISSING (nothing to delete). */
+/* Also the payload of SM_COMMAND_QUOTA_SET, and of SM_COMMAND_QUOTA_DELETE, in which the limits are 0.
+ * Rejections: SM_TOO_MANY_SERVICES (SM_QUOTAS_MAX), SM_KEY_MISSING (nothing to delete, or no limit would remain). */
 struct sm_quota {
     struct rk_bytes prefix; /* at most QUOTA_PREFIX_SIZE_MAX bytes, of which the last is a slash */
     uint64_t max_size;      /* bytes; 0: no limit */

@@ -62,6 +62,9 @@ static void list_finish(struct api_call *call, const struct sm_root *root,
 
 /* -- changing -- */
 
+static const char no_limit[] =
+    "A quota needs a MaxSize or a MaxKeys above 0. To lift both, use `raftkv quota delete`";
+
 /* Returns NULL, or the text of a 400. A missing final slash is added, so that the quota of `a` does not cover `ab/`. */
 static const char *prefix_take(const struct api_call *call, uint8_t room[QUOTA_PREFIX_SIZE_MAX],
                                struct rk_bytes *ret)
@@ -86,6 +89,7 @@ static const char *prefix_take(const struct api_call *call, uint8_t room[QUOTA_P
 
 static bool limit_take(const struct rk_json_value *value, uint64_t *ret)
 {
+    *ret = SM_QUOTA_KEPT;
     return value->kind == RK_JSON_NULL ||
            (rk_json_read_u64(value, ret) == RK_OK && *ret <= QUOTA_LIMIT_MAX);
 }
@@ -102,9 +106,8 @@ static const char *limits_take(const struct rk_json_value *body, struct sm_quota
     if (!limit_take(&fields[1], &ret->max_keys)) {
         return "Invalid MaxKeys: it must be a whole number below 2^53, or 0 for no limit";
     }
-    return ret->max_size == 0 && ret->max_keys == 0
-               ? "A quota needs a MaxSize or a MaxKeys above 0. To lift both, delete the quota"
-               : NULL;
+    const bool are_equal = ret->max_size == ret->max_keys;
+    return are_equal && (ret->max_size == 0 || ret->max_size == SM_QUOTA_KEPT) ? no_limit : NULL;
 }
 
 static enum api_action change_begin(struct api_call *call, const struct node_view *node,
@@ -141,7 +144,9 @@ static enum api_action change_begin(struct api_call *call, const struct node_vie
 static void change_finish(struct api_call *call, const struct sm_result *result,
                           struct http_response *response)
 {
-    if (result->reason == SM_KEY_MISSING) {
+    if (result->reason == SM_KEY_MISSING && call->route->method == HTTP_PUT) {
+        answer_text(response, HTTP_STATUS_BAD_REQUEST, no_limit);
+    } else if (result->reason == SM_KEY_MISSING) {
         answer_text(response, HTTP_STATUS_NOT_FOUND, "The folder has no quota");
     } else if (result->reason == SM_TOO_MANY_SERVICES) {
         answer_text(response, HTTP_STATUS_CONFLICT, "A cluster can have at most 256 quotas");

@@ -103,29 +103,21 @@ static void result_print(struct call *call, const struct args *args)
 
 enum cli_exit cmd_quota_set(struct cli *cli, const struct args *args)
 {
+    char size[RK_U64_DIGITS_MAX + 1] = "null"; /* keeps the limit */
+    char keys[RK_U64_DIGITS_MAX + 1] = "null";
     char body[80];
 
     if (!args_has(args, ARGS_MAX_SIZE, ARGS_MAX_KEYS)) {
         return cli_fail(cli, CLI_USAGE, "give --max-size, --max-keys or both");
     }
-    struct call call = call_begin(cli, "GET", list_path, NULL);
-    const json_t *quotas = call_fetch(&call);
-    if (quotas == NULL) {
-        return call_end(&call, CLI_REFUSED);
+    if (args_has(args, ARGS_MAX_SIZE)) {
+        (void)snprintf(size, sizeof(size), "%" PRIu64, args->max_size);
     }
-    const json_t *old = quota_find(quotas, args->words[2]);
-    const uint64_t max_size =
-        args_has(args, ARGS_MAX_SIZE) ? args->max_size : reply_take_number(old, "MaxSize");
-    const uint64_t max_keys =
-        args_has(args, ARGS_MAX_KEYS) ? args->max_keys : reply_take_number(old, "MaxKeys");
-    if (max_size == 0 && max_keys == 0) {
-        return call_end(&call, cli_fail(cli, CLI_USAGE,
-                                        "0 means no limit, so the quota would limit nothing: give "
-                                        "a limit above 0, or use `raftkv quota delete`"));
+    if (args_has(args, ARGS_MAX_KEYS)) {
+        (void)snprintf(keys, sizeof(keys), "%" PRIu64, args->max_keys);
     }
-    (void)snprintf(body, sizeof(body), "{\"MaxSize\":%" PRIu64 ",\"MaxKeys\":%" PRIu64 "}",
-                   max_size, max_keys);
-    call_next(&call, "PUT", quota_path, args->words[2]);
+    (void)snprintf(body, sizeof(body), "{\"MaxSize\":%s,\"MaxKeys\":%s}", size, keys);
+    struct call call = call_begin(cli, "PUT", quota_path, args->words[2]);
     call.request.body = rk_bytes_of(body);
     call.request.is_repeatable = true;
     const enum cli_exit result = call_require(&call);

@@ -26,6 +26,13 @@ static void encode(const struct sm_command *command, struct rk_buf *buf)
     rk_buf_append(buf, command->quota.prefix.data, command->quota.prefix.size);
 }
 
+static struct sm_quota kept_limits_fill(struct sm_quota quota, const struct sm_quota *old)
+{
+    quota.max_size = quota.max_size == SM_QUOTA_KEPT ? old->max_size : quota.max_size;
+    quota.max_keys = quota.max_keys == SM_QUOTA_KEPT ? old->max_keys : quota.max_keys;
+    return quota;
+}
+
 static enum rk_status decode(struct rk_bytes bytes, struct sm_command *ret)
 {
     if (bytes.size <= FIXED_SIZE || bytes.size > FIXED_SIZE + QUOTA_PREFIX_SIZE_MAX) {
@@ -36,7 +43,12 @@ static enum rk_status decode(struct rk_bytes bytes, struct sm_command *ret)
                                        sm_command_part(bytes, FIXED_SIZE, bytes.size - FIXED_SIZE),
                                    .max_size = rk_le_u64(limits),
                                    .max_keys = rk_le_u64(limits + 8)};
-    if (bytes.data[0] == SM_COMMAND_QUOTA_SET ? !quota_row_parts_are_legal(quota.prefix, limits)
+    const struct sm_quota filled =
+        kept_limits_fill(quota, &(struct sm_quota){.max_size = 1, .max_keys = 1});
+    uint8_t row[QUOTA_LIMITS_SIZE];
+
+    limits_write(&filled, row);
+    if (bytes.data[0] == SM_COMMAND_QUOTA_SET ? !quota_row_parts_are_legal(quota.prefix, row)
                                               : (quota.max_size | quota.max_keys) != 0) {
         return RK_CORRUPT;
     }
@@ -54,18 +66,23 @@ static void apply(struct sm *sm, const struct sm_place *place, const struct sm_c
     const struct rk_bytes key = sm_quota_key(command->quota.prefix, room);
     const struct rk_bytes all = rk_bytes_of(QUOTA_ROW_TAG);
 
+    if (!sm_quota_above(rows->root, command->quota.prefix, &old) ||
+        old.prefix.size != command->quota.prefix.size) {
+        old = (struct sm_quota){.max_size = 0};
+    }
+    const struct sm_quota quota = kept_limits_fill(command->quota, &old);
     if (command->type == SM_COMMAND_QUOTA_DELETE) {
         ret->reason = omap_delete(rows, key) ? SM_DONE : SM_KEY_MISSING;
-    } else if (sm_quota_above(rows->root, command->quota.prefix, &old) &&
-               old.prefix.size == command->quota.prefix.size &&
-               old.max_size == command->quota.max_size && old.max_keys == command->quota.max_keys) {
+    } else if (quota.max_size == 0 && quota.max_keys == 0) {
+        ret->reason = SM_KEY_MISSING;
+    } else if (old.max_size == quota.max_size && old.max_keys == quota.max_keys) {
         return; /* so that a repetition is no event */
     } else if (omap_find(rows->root, key) == NULL &&
                omap_prefix_total(rows->root, all).count >= SM_QUOTAS_MAX) {
         ret->reason = SM_TOO_MANY_SERVICES;
     } else {
         const struct omap_total found = omap_prefix_total(sm->kv.root, command->quota.prefix);
-        limits_write(&command->quota, value);
+        limits_write(&quota, value);
         rk_le_put_u64(&value[QUOTA_LIMITS_SIZE], found.size);
         rk_le_put_u64(&value[QUOTA_LIMITS_SIZE + 8], found.count);
         omap_put(rows, &(struct omap_entry){.key = key,

@@ -238,7 +238,7 @@ def test_input_is_completed_or_refused() -> None:
              [("team/", 1 << 20, 1)])
         admin.put("txn", [setting("team2/a", 0), setting("team2/b", 0)])
         for line, status, cause in (("set a/", 2, "--max-size"), ("set a/ --max-size lots", 2, "a size"),
-                                    ("set a/ --max-size 0", 2, "no limit"), ("set a/ --max-keys -1", 2, "-1"),
+                                    ("set a/ --max-size 0", 1, "above 0"), ("set a/ --max-keys -1", 2, "-1"),
                                     ("set / --max-keys 1", 1, "needs a folder"),
                                     ("set 'a/*' --max-keys 1", 1, "pattern"),
                                     (f"set {'a' * 128} --max-keys 1", 1, "128 bytes"),

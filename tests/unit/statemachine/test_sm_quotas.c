@@ -28,7 +28,7 @@ static enum sm_reason apply(struct sm_command command)
 static enum sm_reason limit(const char *prefix, uint64_t max_size, uint64_t max_keys)
 {
     return apply((struct sm_command){
-        .type = max_size + max_keys > 0 ? SM_COMMAND_QUOTA_SET : SM_COMMAND_QUOTA_DELETE,
+        .type = (max_size | max_keys) != 0 ? SM_COMMAND_QUOTA_SET : SM_COMMAND_QUOTA_DELETE,
         .quota = {.prefix = bytes_of(prefix), .max_size = max_size, .max_keys = max_keys}});
 }
 
@@ -123,6 +123,21 @@ START_TEST(row_needs_a_folder_and_a_limit)
     value[0] = _i != 2;
     value[7] = _i == 3;
     ck_assert(!registry_row_is_legal(&row));
+}
+END_TEST
+
+START_TEST(omitted_limit_is_kept)
+{
+    struct sm_quota quota;
+
+    ck_assert_int_eq(limit("a/", 7, 7), SM_DONE);
+    ck_assert_int_eq(limit("a/b/", 0, SM_QUOTA_KEPT), SM_KEY_MISSING);
+    ck_assert_int_eq(limit("a/b/", 500, SM_QUOTA_KEPT), SM_DONE);
+    ck_assert_int_eq(limit("a/b/", SM_QUOTA_KEPT, 3), SM_DONE);
+    ck_assert(sm_quota_above(sm_view(sm).registry.rows, bytes_of("a/b/"), &quota));
+    ck_assert(quota.max_size == 500 && quota.max_keys == 3);
+    ck_assert_int_eq(limit("a/b/", 0, SM_QUOTA_KEPT), SM_DONE);
+    ck_assert_int_eq(limit("a/b/", SM_QUOTA_KEPT, 0), SM_KEY_MISSING);
 }
 END_TEST
 
@@ -322,6 +337,7 @@ TEST_SUITE(sm_quotas)
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, commands_have_a_fixed_encoding);
     tcase_add_loop_test(tcase, row_needs_a_folder_and_a_limit, 0, 4);
+    tcase_add_test(tcase, omitted_limit_is_kept);
     tcase_add_test(tcase, folder_fills_to_the_byte);
     tcase_add_test(tcase, folder_above_its_quota_accepts_what_does_not_grow_it);
     tcase_add_test(tcase, failed_condition_is_reported_before_the_quota);
