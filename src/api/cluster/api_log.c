@@ -10,11 +10,11 @@
 #include "api/request.h"
 #include "api/router.h"
 #include "api/timestamp.h"
-#include "base/ascii.h"
 #include "base/equal.h"
 #include "base/heap.h"
 #include "base/min.h"
 #include "base/text/parse.h"
+#include "registry/names.h"
 
 enum {
     LIMIT_DEFAULT = 100,
@@ -155,12 +155,7 @@ static enum api_action log_begin(struct api_call *call, const struct node_view *
 static bool contains_any_case(struct rk_bytes text, struct rk_bytes part)
 {
     for (uint32_t start = 0; start + part.size <= text.size; start++) {
-        uint32_t i = 0;
-        while (i < part.size &&
-               rk_ascii_lower(text.data[start + i]) == rk_ascii_lower(part.data[i])) {
-            i++;
-        }
-        if (i == part.size) {
+        if (registry_equal_in_any_case((struct rk_bytes){text.data + start, part.size}, part)) {
             return true;
         }
     }

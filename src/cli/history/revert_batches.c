@@ -67,8 +67,8 @@ static bool has_room(const struct batches *batches)
         return true;
     }
     cli_note(batches->call->http.cli,
-             "the old values would exceed max-state-size by %s; delete data, or raise the limit on "
-             "every voter",
+             "the old values would exceed max-state-size by %s; delete data (see `raftkv kv du`), "
+             "or raise the limit on every voter",
              rk_size_text((uint64_t)(batches->growth - json_number_value(room)), missing));
     return false;
 }

@@ -195,7 +195,7 @@ const char *quota_reason(struct node_quota *quota, const struct node_context *co
     char limit[RK_SIZE_TEXT_SIZE];
 
     (void)snprintf(quota->reason, sizeof(quota->reason),
-                   "%s (%s): delete data, or raise the limit on every voter",
+                   "%s (%s): delete data (see `raftkv kv du`), or raise the limit on every voter",
                    rk_status_text(RK_QUOTA), rk_size_text(context->state_limit, limit));
     return quota->reason;
 }
