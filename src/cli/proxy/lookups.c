@@ -16,6 +16,7 @@ enum {
     RECOVERY_MS = 30000,
     CACHE_SIZE_MAX = 32 << 20,
     ENTRY_SIZE_MIN = CACHE_SIZE_MAX / 4096, /* limits the length of the list */
+    DNS_QUERIES_MAX = 1024,                 /* because a template answers any number of names */
 };
 
 static void entry_remove(struct proxy_lookups *lookups, struct proxy_lookup *entry)
@@ -48,32 +49,34 @@ void proxy_lookups_done(struct proxy_lookups *lookups)
     shrink(lookups, 0);
 }
 
-static struct proxy_lookup_owner owner_of(const struct proxy_request *request)
+static struct proxy_lookup_id id_of(const struct proxy_request *request)
 {
-    struct proxy_lookup_owner owner = {.is_default = request->has_default_token};
-    const int hashed =
-        gnutls_hash_fast(GNUTLS_DIG_SHA256, request->token, strlen(request->token), owner.digest);
+    struct proxy_lookup_id id = {.has_default_token = request->has_default_token,
+                                 .is_dns_query = strstr(request->target, PROXY_DNS_PATH "query/") ==
+                                                 request->target};
+    const bool is_hashed =
+        gnutls_hash_fast(GNUTLS_DIG_SHA256, request->token, strlen(request->token), id.token) ==
+            0 &&
+        gnutls_hash_fast(GNUTLS_DIG_SHA256, request->key.data, request->key.size, id.key) == 0;
 
-    RK_ASSERT(hashed == 0);
-    return owner;
+    RK_ASSERT(is_hashed);
+    return id;
 }
 
 /* A new default token has the same users as the old one, so it inherits the answers. */
-static bool belongs_to(const struct proxy_lookup *entry, const struct proxy_lookup_owner *owner)
+static bool has_token(const struct proxy_lookup *entry, const struct proxy_lookup_id *id)
 {
-    return (entry->owner.is_default && owner->is_default) ||
-           memcmp(entry->owner.digest, owner->digest, sizeof(owner->digest)) == 0;
+    return (entry->id.has_default_token && id->has_default_token) ||
+           memcmp(entry->id.token, id->token, sizeof(id->token)) == 0;
 }
 
 static struct proxy_lookup *entry_find(struct proxy_lookups *lookups,
-                                       const struct proxy_request *request,
-                                       const struct proxy_lookup_owner *owner)
+                                       const struct proxy_lookup_id *id)
 {
-    const struct rk_bytes key = rk_buf_bytes(&request->key);
     struct proxy_lookup *entry = TAILQ_FIRST(&lookups->entries);
 
-    while (entry != NULL && !(rk_bytes_equal((struct rk_bytes){entry->key, entry->key_size}, key) &&
-                              belongs_to(entry, owner))) {
+    while (entry != NULL &&
+           !(memcmp(entry->id.key, id->key, sizeof(id->key)) == 0 && has_token(entry, id))) {
         entry = TAILQ_NEXT(entry, link);
     }
     return entry;
@@ -97,54 +100,58 @@ static uint64_t answer_age_ms(const struct proxy_answer *answer)
 }
 
 /* The caller links it. */
-static struct proxy_lookup *entry_new(struct proxy_lookups *lookups, struct rk_bytes key,
-                                      const struct proxy_lookup_owner *owner,
-                                      struct proxy_answer *answer, uint64_t age_ms)
+static struct proxy_lookup *entry_new(struct proxy_lookups *lookups,
+                                      const struct proxy_lookup_id *id, struct proxy_answer *answer,
+                                      uint64_t age_ms)
 {
-    struct proxy_lookup *entry = rk_heap_alloc(sizeof(*entry) + key.size);
+    struct proxy_lookup *entry = rk_heap_alloc(sizeof(*entry));
 
     *entry = (struct proxy_lookup){
         .answer = proxy_answer_retain(answer),
-        .owner = *owner,
+        .id = *id,
         .stored_ms = rk_boottime_ms(),
         .stored_age_ms = age_ms,
-        .size =
-            rk_max_u64(ENTRY_SIZE_MIN, key.size + answer->head.capacity + answer->body.capacity),
-        .key_size = key.size,
+        .size = rk_max_u64(ENTRY_SIZE_MIN, answer->head.capacity + answer->body.capacity),
     };
-    rk_bytes_copy(entry->key, key);
     lookups->size += entry->size;
     return entry;
 }
 
-void proxy_lookups_add_saved(struct proxy_lookups *lookups, struct rk_bytes key,
-                             const struct proxy_lookup_owner *owner, struct proxy_answer *answer,
-                             uint64_t age_ms)
+void proxy_lookups_add_saved(struct proxy_lookups *lookups, const struct proxy_lookup_id *id,
+                             struct proxy_answer *answer, uint64_t age_ms)
 {
-    struct proxy_lookup *entry = entry_new(lookups, key, owner, answer, age_ms);
+    struct proxy_lookup *entry = entry_new(lookups, id, answer, age_ms);
 
     entry->is_saved = true;
     TAILQ_INSERT_TAIL(&lookups->entries, entry, link);
     shrink(lookups, CACHE_SIZE_MAX);
 }
 
-/* Removes the answers of a token or, for NULL, those from the file. */
-static void forget(struct proxy_lookups *lookups, const struct proxy_lookup_owner *owner)
+static void token_forget(struct proxy_lookups *lookups, const struct proxy_lookup_id *id)
 {
     struct proxy_lookup *next = NULL;
 
     for (struct proxy_lookup *entry = TAILQ_FIRST(&lookups->entries); entry != NULL; entry = next) {
         next = TAILQ_NEXT(entry, link);
-        if (owner != NULL ? belongs_to(entry, owner) : entry->is_saved) {
+        if (has_token(entry, id)) {
             entry_remove(lookups, entry);
             lookups->is_changed = true;
         }
     }
 }
 
-void proxy_lookups_drop_saved(struct proxy_lookups *lookups)
+void proxy_lookups_leave_cluster(struct proxy_lookups *lookups)
 {
-    forget(lookups, NULL);
+    struct proxy_lookup *next = NULL;
+
+    for (struct proxy_lookup *entry = TAILQ_FIRST(&lookups->entries); entry != NULL; entry = next) {
+        next = TAILQ_NEXT(entry, link);
+        entry->is_former = true;
+        if (entry->is_saved) {
+            entry_remove(lookups, entry);
+        }
+    }
+    lookups->is_changed = true;
 }
 
 void proxy_lookups_note_ready(struct proxy_lookups *lookups)
@@ -209,15 +216,26 @@ static bool is_premature(struct proxy_lookups *lookups, const struct proxy_looku
            offers_nothing(answer) && !offers_nothing(old->answer);
 }
 
-static void store(struct proxy_lookups *lookups, const struct proxy_request *request,
-                  const struct proxy_lookup_owner *owner, struct proxy_answer *answer,
-                  uint64_t age_ms)
+static void store(struct proxy_lookups *lookups, const struct proxy_lookup_id *id,
+                  struct proxy_answer *answer, uint64_t age_ms)
 {
-    struct proxy_lookup *entry =
-        entry_new(lookups, rk_buf_bytes(&request->key), owner, answer, age_ms);
+    struct proxy_lookup *entry = entry_new(lookups, id, answer, age_ms);
 
     TAILQ_INSERT_HEAD(&lookups->entries, entry, link);
     lookups->is_confirmed = true;
+}
+
+static void dns_queries_limit(struct proxy_lookups *lookups)
+{
+    struct proxy_lookup *entry = TAILQ_FIRST(&lookups->entries);
+
+    for (uint32_t count = 0; entry != NULL; entry = TAILQ_NEXT(entry, link)) {
+        count += entry->id.is_dns_query;
+        if (count > DNS_QUERIES_MAX) {
+            entry_remove(lookups, entry);
+            return;
+        }
+    }
 }
 
 /* Whether a member says that the stored answer is still right. */
@@ -233,8 +251,8 @@ static bool confirms(const struct proxy_answer *answer, const struct proxy_reque
 static bool lookup_update(struct proxy_lookups *lookups, const struct proxy_request *request,
                           struct proxy_answer *answer)
 {
-    const struct proxy_lookup_owner owner = owner_of(request);
-    struct proxy_lookup *old = entry_find(lookups, request, &owner);
+    const struct proxy_lookup_id id = id_of(request);
+    struct proxy_lookup *old = entry_find(lookups, &id);
     const bool is_good = answer->status == HTTP_STATUS_OK;
     const uint64_t age_ms = answer_age_ms(answer);
 
@@ -247,11 +265,12 @@ static bool lookup_update(struct proxy_lookups *lookups, const struct proxy_requ
     }
     /* DNS names that do not exist are not stored, because queries for random ones would displace all other answers. */
     if (is_good && !(request->is_dns && offers_nothing(answer))) {
-        lookups->is_changed |= old == NULL || !rk_bytes_equal(rk_buf_bytes(&answer->body),
-                                                              rk_buf_bytes(&old->answer->body));
-        store(lookups, request, &owner, answer, age_ms);
+        lookups->is_changed |=
+            old == NULL || old->is_former ||
+            !rk_bytes_equal(rk_buf_bytes(&answer->body), rk_buf_bytes(&old->answer->body));
+        store(lookups, &id, answer, age_ms);
     } else if (old != NULL && confirms(answer, request, old)) {
-        store(lookups, request, &owner, old->answer, rk_min_u64(age_ms, proxy_lookup_age_ms(old)));
+        store(lookups, &id, old->answer, rk_min_u64(age_ms, proxy_lookup_age_ms(old)));
     } else if (old != NULL && (is_good || answer->status == HTTP_STATUS_FORBIDDEN ||
                                answer->status == HTTP_STATUS_NOT_FOUND)) {
         lookups->is_changed = true;
@@ -260,6 +279,8 @@ static bool lookup_update(struct proxy_lookups *lookups, const struct proxy_requ
     }
     if (old != NULL) {
         entry_remove(lookups, old);
+    } else if (id.is_dns_query) {
+        dns_queries_limit(lookups);
     }
     shrink(lookups, CACHE_SIZE_MAX);
     return true;
@@ -271,8 +292,8 @@ bool proxy_lookups_update(struct proxy_lookups *lookups, const struct proxy_requ
     /* A missing right for a key says nothing about services, but an unknown token has lost all its rights. A prepared query
      * can have a token of its own. */
     if (proxy_answer_code(answer) == ERROR_TOKEN_NOT_FOUND && !request->is_prepared_query) {
-        const struct proxy_lookup_owner owner = owner_of(request);
-        forget(lookups, &owner);
+        const struct proxy_lookup_id id = id_of(request);
+        token_forget(lookups, &id);
         return true;
     }
     return !request->is_lookup || lookup_update(lookups, request, answer);
@@ -284,8 +305,8 @@ const struct proxy_lookup *proxy_lookups_find(struct proxy_lookups *lookups,
     if (!request->is_lookup) {
         return NULL;
     }
-    const struct proxy_lookup_owner owner = owner_of(request);
-    struct proxy_lookup *entry = entry_find(lookups, request, &owner);
+    const struct proxy_lookup_id id = id_of(request);
+    struct proxy_lookup *entry = entry_find(lookups, &id);
 
     if (entry == NULL || !is_young_enough(entry, request)) {
         return NULL;

@@ -11,22 +11,23 @@
 
 enum { PROXY_SAVED_AGE_MS_MAX = 72 * 3600 * 1000 };
 
-/* A digest stands for the token, so that the file of lookups reveals none. */
-struct proxy_lookup_owner {
-    uint8_t digest[32];
-    bool is_default;
+/* Digests keep secrets out of the file of lookups. A URL can be one too, such as that of a prepared query with a token. */
+struct proxy_lookup_id {
+    uint8_t key[32];
+    uint8_t token[32];
+    bool has_default_token;
+    bool is_dns_query; /* it is for the DNS name of a prepared query */
 };
 
 struct proxy_lookup {
     TAILQ_ENTRY(proxy_lookup) link;
     struct proxy_answer *answer;
-    struct proxy_lookup_owner owner;
+    struct proxy_lookup_id id;
+    bool is_former;         /* it is from the cluster that the proxy used before */
     bool is_saved;          /* it is from the file, and no member has confirmed it since */
     uint64_t stored_ms;     /* on a clock that runs while the machine sleeps */
     uint64_t stored_age_ms; /* the age that the answer already had */
     size_t size;
-    uint32_t key_size;
-    uint8_t key[];
 };
 
 struct proxy_lookups {
@@ -54,10 +55,10 @@ bool proxy_lookups_update(struct proxy_lookups *lookups, const struct proxy_requ
                           struct proxy_answer *answer);
 
 /* Adds an answer from the file, as the least recently used. */
-void proxy_lookups_add_saved(struct proxy_lookups *lookups, struct rk_bytes key,
-                             const struct proxy_lookup_owner *owner, struct proxy_answer *answer,
-                             uint64_t age_ms);
-void proxy_lookups_drop_saved(struct proxy_lookups *lookups);
+void proxy_lookups_add_saved(struct proxy_lookups *lookups, const struct proxy_lookup_id *id,
+                             struct proxy_answer *answer, uint64_t age_ms);
+/* Drops the answers from the file. The others stay while the proxy runs, because the new cluster may be a rebuild. */
+void proxy_lookups_leave_cluster(struct proxy_lookups *lookups);
 
 /* Returns the stored answer if the request accepts its age, and otherwise NULL. It is valid until the next update. */
 const struct proxy_lookup *proxy_lookups_find(struct proxy_lookups *lookups,

@@ -15,13 +15,13 @@
 
 enum {
     FILE_SIZE_MAX = 16 << 20,
-    ENTRY_OVERHEAD = 64,
+    ENTRY_OVERHEAD = 128,
     /* The pause between writes doubles, so that a new proxy is protected soon, and a busy one spares the disk. */
     PAUSE_MS_MIN = 1000,
     PAUSE_MS_MAX = 60000,
     BYTES_PER_PAUSE_MS = 16, /* a large file gets a longer one */
     AGES_PAUSE_MS = 3600000, /* if the answers were only confirmed */
-    CLOCK_STEP_MS_MAX = 60000,
+    RETRY_MS = 10000,
 };
 
 static const char magic[] = "raftkv-lookups 1\n";
@@ -50,13 +50,13 @@ static void file_write(struct proxy_lookups_file *file)
     for (const struct proxy_lookup *at = TAILQ_FIRST(&lookups->entries); at != NULL;
          at = TAILQ_NEXT(at, link)) {
         const struct proxy_answer *answer = at->answer;
-        if (proxy_lookup_age_ms(at) < PROXY_SAVED_AGE_MS_MAX &&
-            out.size + ENTRY_OVERHEAD + at->key_size + answer->head.size + answer->body.size <=
-                FILE_SIZE_MAX) {
+        if (!at->is_former && proxy_lookup_age_ms(at) < PROXY_SAVED_AGE_MS_MAX &&
+            out.size + ENTRY_OVERHEAD + answer->head.size + answer->body.size <= FILE_SIZE_MAX) {
             rk_write_u64(&out, proxy_lookup_age_ms(at));
-            rk_buf_append_byte(&out, at->owner.is_default);
-            rk_buf_append(&out, at->owner.digest, sizeof(at->owner.digest));
-            bytes_write(&out, (struct rk_bytes){at->key, at->key_size});
+            rk_buf_append_byte(&out, at->id.has_default_token);
+            rk_buf_append_byte(&out, at->id.is_dns_query);
+            rk_buf_append(&out, at->id.token, sizeof(at->id.token));
+            rk_buf_append(&out, at->id.key, sizeof(at->id.key));
             bytes_write(&out, rk_buf_bytes(&answer->head));
             bytes_write(&out, rk_buf_bytes(&answer->body));
         }
@@ -71,25 +71,25 @@ static void file_write(struct proxy_lookups_file *file)
 static void entry_read(struct proxy_lookups *lookups, struct rk_reader *in, uint64_t elapsed_ms)
 {
     const uint64_t age_ms = rk_read_u64(in, 0, PROXY_SAVED_AGE_MS_MAX) + elapsed_ms;
-    struct proxy_lookup_owner owner = {.is_default = rk_read_u8(in, 0, 1) != 0};
+    struct proxy_lookup_id id = {.has_default_token = rk_read_u8(in, 0, 1) != 0};
     struct proxy_answer *answer = proxy_answer_new();
 
-    rk_bytes_copy(owner.digest, rk_read_bytes(in, sizeof(owner.digest)));
-    const struct rk_bytes key = bytes_read(in);
+    id.is_dns_query = rk_read_u8(in, 0, 1) != 0;
+    rk_bytes_copy(id.token, rk_read_bytes(in, sizeof(id.token)));
+    rk_bytes_copy(id.key, rk_read_bytes(in, sizeof(id.key)));
     const struct rk_bytes head = bytes_read(in);
     rk_buf_append(&answer->head, head.data, head.size);
     answer->status = HTTP_STATUS_OK;
     if (proxy_answer_add_body(answer, bytes_read(in)) && !in->has_failed &&
         age_ms < PROXY_SAVED_AGE_MS_MAX) {
-        proxy_lookups_add_saved(lookups, key, &owner, answer, age_ms);
+        proxy_lookups_add_saved(lookups, &id, answer, age_ms);
     }
     proxy_answer_release(answer);
 }
 
 /* Returns why the contents are of no use, or NULL. */
-static const char *contents_take(struct proxy_lookups_file *file, struct rk_bytes contents)
+static const char *contents_take(const struct proxy_lookups_file *file, struct rk_bytes contents)
 {
-    const char *cluster = file->proxy->members.cluster;
     struct rk_reader in = {.rest = contents};
     const uint64_t now_ms = rk_wall_ms();
 
@@ -102,17 +102,17 @@ static const char *contents_take(struct proxy_lookups_file *file, struct rk_byte
         rk_crc32c(0, contents.data, contents.size - sizeof(uint32_t))) {
         return "it is damaged";
     }
-    if (!rk_bytes_equal_text(bytes_read(&in), cluster) || *cluster == '\0') {
+    if (file->cluster[0] == '\0') {
+        return "no members are saved for these addresses, so it may be from another cluster";
+    }
+    if (!rk_bytes_equal_text(bytes_read(&in), file->cluster)) {
         return "it is from another cluster";
     }
-    const uint64_t written_ms = rk_read_u64(&in, 0, now_ms + CLOCK_STEP_MS_MAX);
-    if (in.has_failed) {
-        return "the clock has gone back, so its age is unknown";
-    }
+    /* After a power failure, when the answers are needed most, the clock may be behind. */
+    const uint64_t written_ms = rk_read_u64(&in, 0, UINT64_MAX);
     while (in.rest.size > 0 && !in.has_failed) {
         entry_read(&file->proxy->lookups, &in, now_ms - rk_min_u64(written_ms, now_ms));
     }
-    memcpy(file->cluster, cluster, sizeof(file->cluster));
     return NULL;
 }
 
@@ -127,6 +127,7 @@ void proxy_lookups_file_init(struct proxy_lookups_file *file, struct proxy *prox
     *file = (struct proxy_lookups_file){.proxy = proxy,
                                         .saver = proxy_saver_new(proxy->cli, path, 0600),
                                         .pause_ms = PAUSE_MS_MIN / 2};
+    memcpy(file->cluster, proxy->members.cluster, sizeof(file->cluster));
     if (stat(path, &status) != 0) {
         return;
     }
@@ -137,6 +138,8 @@ void proxy_lookups_file_init(struct proxy_lookups_file *file, struct proxy *prox
             : "it cannot be read";
     if (fault != NULL) {
         cli_note(proxy->cli, "ignoring the saved lookups in %s: %s", path, fault);
+    } else {
+        cli_note(proxy->cli, "loaded the saved lookups from %s", path);
     }
     rk_buf_done(&contents);
 }
@@ -163,8 +166,12 @@ void proxy_lookups_file_tick(struct proxy_lookups_file *file, uint64_t now_ms)
     file->was_ready = is_ready;
     if (file->cluster[0] != '\0' && strcmp(file->cluster, proxy->members.cluster) != 0) {
         cli_note(proxy->cli, "dropping the saved lookups: they are from another cluster");
-        proxy_lookups_drop_saved(&proxy->lookups);
-        file->cluster[0] = '\0';
+        proxy_lookups_leave_cluster(&proxy->lookups);
+    }
+    memcpy(file->cluster, proxy->members.cluster, sizeof(file->cluster));
+    if (now_ms >= file->retry_ms) {
+        file->retry_ms = now_ms + RETRY_MS;
+        proxy_saver_retry(file->saver);
     }
     if (is_outdated(file) &&
         (is_outage || now_ms >= file->written_ms +

@@ -8,7 +8,8 @@
 struct proxy_lookups_file {
     struct proxy *proxy;
     struct proxy_saver *saver;
-    char cluster[CLIENT_CLUSTER_ID_SIZE]; /* from which the answers in the file were, or "" */
+    char cluster[CLIENT_CLUSTER_ID_SIZE]; /* at the last tick, or "" */
+    uint64_t retry_ms;
     uint64_t written_ms;
     uint64_t pause_ms; /* before a change is written */
     bool was_ready;    /* a member was, at the last tick */

@@ -90,6 +90,18 @@ static void file_write(const struct proxy_members *members, const json_t *status
     json_decref(kept);
 }
 
+static bool file_has(const json_t *kept, const char *url)
+{
+    const json_t *addresses = json_object_get(kept, "client_addresses");
+    const char *address = strstr(url, "://") + strlen("://");
+    bool is_there = strcmp(text_of(json_object_get(kept, "seed")), url) == 0;
+
+    for (size_t i = 0; i < json_array_size(addresses); i++) {
+        is_there |= strcmp(text_of(json_array_get(addresses, i)), address) == 0;
+    }
+    return is_there;
+}
+
 /* A proxy that is given other addresses may be meant for another cluster, so it does not use the old list. */
 static void file_read(struct proxy_members *members)
 {
@@ -98,7 +110,7 @@ static void file_read(struct proxy_members *members)
     json_t *kept = json_load_file(members->file, 0, &error);
 
     for (uint32_t i = 0; i < seeds->count; i++) {
-        if (strcmp(text_of(json_object_get(kept, "seed")), seeds->urls[i]) == 0) {
+        if (file_has(kept, seeds->urls[i])) {
             (void)list_take(members, kept);
         }
     }

@@ -165,6 +165,12 @@ void proxy_saver_date(struct proxy_saver *saver, uint64_t unix_ms)
     wake_and_unlock(saver);
 }
 
+void proxy_saver_retry(struct proxy_saver *saver)
+{
+    (void)pthread_mutex_lock(&saver->mutex);
+    wake_and_unlock(saver);
+}
+
 bool proxy_saver_is_busy(struct proxy_saver *saver)
 {
     (void)pthread_mutex_lock(&saver->mutex);

@@ -18,6 +18,8 @@ void proxy_saver_write(struct proxy_saver *saver, char *text, bool outdates);
 void proxy_saver_write_bytes(struct proxy_saver *saver, void *data, size_t size);
 /* Sets the file's modification time, once the file has the latest contents. */
 void proxy_saver_date(struct proxy_saver *saver, uint64_t unix_ms);
+/* Repeats the last write if it has failed. */
+void proxy_saver_retry(struct proxy_saver *saver);
 /* Whether the latest contents have been neither written nor refused yet. */
 bool proxy_saver_is_busy(struct proxy_saver *saver);
 

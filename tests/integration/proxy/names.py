@@ -261,7 +261,7 @@ def test_random_names_use_bounded_resources_and_displace_nothing():
         world.release.set()
         wait_for_value("a name that does not exist", lambda: world.ask("none.service.consul"), ["NXDOMAIN"])
         world.restart_proxy()
-        check(b"none" not in world.file.read_bytes(), "a name that does not exist was stored")
+        check(b'"Nodes":[]' not in world.file.read_bytes(), "a name that does not exist was stored")
 
 
 def test_without_an_answer_it_says_servfail():
@@ -312,13 +312,16 @@ def test_saved_answers_outlast_a_crash_and_hold_no_secrets():
     with World() as world:
         world.put("kv/the-key", "the-value")
         same(world.proxy.request("GET", "/v1/kv/the-key?raw", token=ROOT).body, b"the-value")
-        asked = [(LOOKUP, ""), (f"{LOOKUP}?passing", PROGRAM), (f"{LOOKUP}?tag=x&token={ROOT}", "")]
+        query_id = world.put("query", {"Name": "q", "Token": ROOT, "Service": {"Service": "web"}}, "POST")["ID"]
+        same(world.ask(f"{query_id}.query.consul"), FOUND)
+        world.register("the-last")
+        asked = [(LOOKUP, ""), (f"{LOOKUP}?passing", PROGRAM), (f"/v1/health/service/the-last?token={ROOT}", "")]
         bodies = [world.proxy.request("GET", path, token=token).body for path, token in asked]
         world.node.kill()
-        wait_for("the file", lambda: world.file.exists() and b"tag=x" in world.file.read_bytes())
+        wait_for("the file", lambda: world.file.exists() and b"the-last" in world.file.read_bytes())
         world.proxy.kill()
         same(world.file.stat().st_mode & 0o777, 0o600)
-        for secret in ROOT, MACHINE, PROGRAM, "the-key", "the-value":
+        for secret in ROOT, MACHINE, PROGRAM, query_id, "the-key", "the-value":
             check(secret.encode() not in world.file.read_bytes(), f"the file has {secret}")
         pause(1)
         for _ in range(2):
@@ -364,7 +367,7 @@ def test_a_file_that_is_damaged_or_too_old_is_not_used():
             wait_for("the reason", lambda: "it is damaged" in world.proxy.log())
         same(world.ask(WEB), FAILED)
         start_with(written_earlier(good, -1))
-        wait_for("the reason", lambda: "the clock has gone back" in world.proxy.log())
+        same(world.ask(WEB), FOUND, "with a clock that is behind")
         start_with(written_earlier(good, 71.9))
         same((world.ask(WEB), int(world.proxy.request("GET", LOOKUP).headers["Age"]) // 3600), (FOUND, 71))
         start_with(written_earlier(good, 72))
@@ -408,6 +411,8 @@ def test_the_file_is_written_rarely_and_a_failed_write_delays_nothing():
         world.restart_proxy()
         same(world.ask(WEB), ["NOERROR", "A 10.0.0.6"])
         wait_for("the error", lambda: f"cannot write {world.file}" in world.proxy.log())
+        world.file.rmdir()
+        wait_for("the next attempt", world.file.exists)
 
 
 def test_a_named_proxy_keeps_its_answer_while_checks_recover_from_an_outage():
@@ -422,6 +427,46 @@ def test_a_named_proxy_keeps_its_answer_while_checks_recover_from_an_outage():
         same(world.ask(WEB), FOUND)
         world.register("web", "10.0.0.2")
         wait_for_value("the new instance", lambda: world.ask(WEB), ["NOERROR", "A 10.0.0.2"])
+
+
+def test_a_running_proxy_does_not_save_the_answers_of_its_former_cluster():
+    with World() as world:
+        world.node.kill()
+        world.node.data_dir += "-new"
+        world.cluster.start()
+        world.bootstrap()
+        world.register("db")
+        wait_for("the switch", lambda: "dropping the saved lookups" in world.proxy.log())
+        wait_for_value("the new cluster", lambda: world.ask("db.service.consul"), FOUND)
+        world.node.kill()
+        world.restart_proxy()
+        same((world.ask("db.service.consul"), world.ask(WEB)), (FOUND, FAILED))
+
+
+def test_saved_answers_follow_the_cluster_and_not_the_first_address():
+    with World() as world:
+        world.proxy.stop()
+        member, retired = world.proxy.flags[1], f"127.0.0.1:{free_port()}"
+        (world.folder / "members").unlink()
+        world.proxy.flags[1] = f"{retired},{member}"
+        world.restart_proxy()
+        wait_for_value("the answer", lambda: world.ask(WEB), FOUND)
+        world.node.kill()
+        for addresses, expected in (member, FOUND), (f"127.0.0.1:{free_port()}", FAILED):
+            world.proxy.flags[1] = addresses
+            world.restart_proxy()
+            same(world.ask(WEB), expected)
+
+
+def test_names_under_a_template_do_not_displace_other_answers():
+    with World() as world:
+        world.put("query", {"Name": "geo", "Template": {"Type": "name_prefix_match"},
+                            "Service": {"Service": "web"}}, "POST")
+        same(world.proxy.request("GET", LOOKUP).status, 200)
+        for number in range(4200):
+            wait_for_value("the answer", lambda: world.ask(f"geo{number}.query.consul"), FOUND)
+        world.node.kill()
+        same((world.ask(WEB), world.proxy.request("GET", LOOKUP).status), (FOUND, 200))
 
 
 run_cases([case for case in cases_in(globals()) if setting("CASE", "") in case.__name__])
