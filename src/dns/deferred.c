@@ -22,7 +22,8 @@ static bool recurses(const struct dns_resolver *resolver, const struct dns_clien
 bool dns_defer(struct dns_resolver *resolver, struct rk_bytes question, bool is_udp,
                const struct dns_client *client, uint64_t now_ms)
 {
-    if (!resolver->is_provisional || resolver->waiters_count == DNS_WAITERS_MAX) {
+    if (!resolver->is_provisional ||
+        resolver->waiters_count >= (resolver->has_failed ? DNS_WAITERS_MAX / 2 : DNS_WAITERS_MAX)) {
         return recurses(resolver, client, now_ms);
     }
     struct dns_waiter *waiter = rk_heap_alloc(sizeof(*waiter) + question.size);

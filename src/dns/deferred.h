@@ -7,8 +7,8 @@
 #include "dns/recursor.h"
 
 enum {
-    DNS_WAITERS_MAX = 1024,
-    DNS_WAIT_MS = 1500, /* shorter than the timeouts of common resolvers */
+    DNS_WAITERS_MAX = 2048, /* half of the places are only for queries that have an older answer */
+    DNS_WAIT_MS = 1500,     /* shorter than the timeouts of common resolvers */
 };
 
 /* Call after dns_resolve(). Returns true if client->deliver() will get a better response later, exactly once. Otherwise the

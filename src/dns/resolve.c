@@ -242,6 +242,7 @@ uint32_t dns_resolve(struct dns_resolver *resolver, struct rk_bytes message, boo
         return dns_answer_end(&lookup.answer, DNS_REFUSED);
     }
     const enum dns_code code = resolver->is_ready ? look_up(&lookup, &name) : DNS_FAILED;
+    resolver->has_failed = code == DNS_FAILED;
     (void)gaps_take(resolver); /* additional records are worth waiting for, but not an error */
     return dns_answer_end(&lookup.answer, code);
 }

@@ -32,6 +32,7 @@ struct dns_resolver {
     uint8_t client[RK_IP_SIZE];       /* the sender of the next query */
     struct dns_unresolved unresolved; /* set by the last dns_resolve() */
     bool is_provisional;              /* likewise: the catalog expects newer data for that query */
+    bool has_failed;                  /* likewise: the response is SERVFAIL */
     struct dns_waiter *waiters;       /* for that data, oldest first */
     uint32_t waiters_count;
     struct dns_recursor *recursor; /* resolves external CNAME targets; may be NULL */

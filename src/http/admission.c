@@ -1,6 +1,7 @@
 /* admission.c -- applies the TLS settings and per-client limits to well-formed requests. */
 #include <string.h>
 
+#include "base/net/local_proxy.h"
 #include "http/server_internal.h"
 #include "tls/report.h"
 
@@ -54,11 +55,13 @@ const char *http_exchange_refusal(struct http_exchange *exchange)
     return http_secure_refusal(exchange->connection);
 }
 
+/* A proxy's DNS is as unlimited as a member's, or it would use up the rate of the machine's programs. */
 bool http_admit_request(const struct http_exchange *exchange)
 {
     const struct http_connection *connection = exchange->connection;
     const struct http_server *server = connection->server;
 
     return connection->claim.quota == NULL || asks_for_health(exchange) ||
+           strncmp(exchange->request.target, PROXY_DNS_PATH, strlen(PROXY_DNS_PATH)) == 0 ||
            http_quotas_spend(server->options.quotas, &connection->claim, server->now_ms);
 }

@@ -95,6 +95,12 @@ static void body_end(struct reply *reply)
     rk_json_object_end(&reply->json);
 }
 
+static bool shows_nodes(const struct api_access *access)
+{
+    return access == NULL ||
+           acl_allows_some(&access->token.rights, ACL_NODE, rk_bytes_of(NULL), ACL_READ);
+}
+
 static void service_respond(struct reply *reply)
 {
     const struct api_access *access = reply->view.access;
@@ -105,9 +111,7 @@ static void service_respond(struct reply *reply)
         return;
     }
     struct rk_json *json = body_begin(reply);
-    if (!access_shows(access, ACL_SERVICE, reply->name) ||
-        (access != NULL &&
-         !acl_allows_some(&access->token.rights, ACL_NODE, rk_bytes_of(NULL), ACL_READ))) {
+    if (!access_shows(access, ACL_SERVICE, reply->name) || !shows_nodes(access)) {
         rk_json_member_bool(json, "Denied", true);
     }
     rk_json_member_array_begin(json, "Nodes");
@@ -173,7 +177,7 @@ static void zone_respond(struct reply *reply)
     rk_json_member_text(json, "Datacenter", options->datacenter);
     rk_json_member_u64(json, "TTL", options->dns_ttl_s);
     rk_json_member_array_begin(json, "Recursors");
-    for (uint32_t i = 0; i < options->dns_recursors.count; i++) {
+    for (uint32_t i = 0; i < options->dns_recursors.count && shows_nodes(reply->view.access); i++) {
         rk_ip_write(options->dns_recursors.items[i].address, address);
         rk_json_object_begin(json);
         rk_json_member_text(json, "Address", address);

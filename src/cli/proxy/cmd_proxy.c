@@ -247,16 +247,23 @@ static bool is_loopback_port(const char *address)
 /* Another machine would look up names with this one's token. */
 static enum cli_exit dns_listen_take(struct loop *loop, struct cli *cli, const struct args *args)
 {
+    static const char fault[] =
+        DEFAULTS_DNS_LISTEN ": expected a loopback address with a port, such as 127.0.0.1:8600";
+
     defaults_proxy_setting(args->members_file, DEFAULTS_DNS_LISTEN, loop->dns_listen,
                            sizeof(loop->dns_listen));
     if (args->dns_listen != NULL) {
         (void)snprintf(loop->dns_listen, sizeof(loop->dns_listen), "%s", args->dns_listen);
     }
-    if (loop->dns_listen[0] != '\0' && !is_loopback_port(loop->dns_listen)) {
-        return cli_fail(cli, CLI_USAGE,
-                        "--dns-listen or RAFTKV_PROXY_DNS_LISTEN: expected a loopback address "
-                        "with a port, such as 127.0.0.1:8600");
+    if (loop->dns_listen[0] == '\0' || is_loopback_port(loop->dns_listen)) {
+        return CLI_DONE;
     }
+    if (args_has(args, ARGS_DNS_LISTEN, ARGS_DRY_RUN)) {
+        return cli_fail(cli, CLI_USAGE, "--dns-listen or %s", fault);
+    }
+    /* A mistake in proxy.env may show only at the next reboot. */
+    cli_note(cli, "warning: serving HTTP but not DNS: %s", fault);
+    loop->dns_listen[0] = '\0';
     return CLI_DONE;
 }
 

@@ -12,6 +12,7 @@ enum {
     PATIENCE_MS_MAX = 800,
     /* For names with data, and again for those without, so that queries for random names starve no others. */
     REQUESTS_MAX = 32,
+    SLOW_MS = 1000, /* a request without data then gives its place to another */
     NAMES_MAX = 4096,
     IDLE_MS = 60000,
     NOTE_MS = 60000,
@@ -87,14 +88,29 @@ static struct proxy_dns_name *name_use(struct proxy_dns_names *names, const char
     return name;
 }
 
-/* The older the data, the longer it is worth waiting for newer. */
+static bool slow_request_end(struct proxy_dns_names *names, uint64_t now_ms)
+{
+    for (struct proxy_dns_name *at = LIST_FIRST(&names->running); at != NULL;
+         at = LIST_NEXT(at, run)) {
+        if (at->is_first && now_ms >= at->began_ms + SLOW_MS) {
+            proxy_errand_cancel(&at->errand);
+            request_end(names, at);
+            data_update(names, at, NULL);
+            at->checked_ms = now_ms;
+            return true;
+        }
+    }
+    return false;
+}
+
 static void request_start(struct proxy_dns_names *names, struct proxy_dns_name *name,
                           uint64_t now_ms)
 {
     struct proxy_errand_plan plan = {.target = name->target};
 
     name->is_first = name->answer == NULL;
-    if (names->running_counts[name->is_first] == REQUESTS_MAX) {
+    if (names->running_counts[name->is_first] == REQUESTS_MAX &&
+        !(name->is_first && slow_request_end(names, now_ms))) {
         return;
     }
     if (!name->is_first) {
@@ -102,9 +118,21 @@ static void request_start(struct proxy_dns_names *names, struct proxy_dns_name *
             PROXY_VERSION_HEADER, proxy_answer_header(name->answer, PROXY_VERSION_HEADER)};
     }
     proxy_errand_start(names->proxy, &name->errand, &plan);
-    name->patient_ms = now_ms + rk_min_u64(PATIENCE_MS_MAX, (now_ms - name->checked_ms) / 4);
+    name->began_ms = now_ms;
     names->running_counts[name->is_first]++;
     LIST_INSERT_HEAD(&names->running, name, run);
+}
+
+/* The older the stored data, the longer it is worth waiting for newer. */
+static bool is_worth_waiting(const struct proxy_dns_names *names, const struct proxy_dns_name *name,
+                             uint64_t now_ms)
+{
+    const uint64_t patience_ms =
+        rk_min_u64(PATIENCE_MS_MAX, (name->began_ms - name->checked_ms) / 4);
+
+    return !proxy_members_have_failed(&names->proxy->members, NULL) &&
+           (name->answer == NULL || name->errand.relay == NULL ||
+            now_ms < name->began_ms + patience_ms);
 }
 
 const struct proxy_dns_name *proxy_dns_names_get(struct proxy_dns_names *names, const char *target,
@@ -121,8 +149,7 @@ const struct proxy_dns_name *proxy_dns_names_get(struct proxy_dns_names *names, 
         request_start(names, name, now_ms);
     }
     const bool is_old = age_ms >= refresh_ms + GRACE_MS;
-    gaps->is_pending |=
-        is_old && (!is_stored || name->errand.relay == NULL || now_ms < name->patient_ms);
+    gaps->is_pending |= is_old && is_worth_waiting(names, name, now_ms);
     /* An old denial is no answer, because the name may exist by now. */
     const bool is_missing = name->data == NULL || (is_old && !is_stored);
     gaps->is_missing |= is_missing;
@@ -150,7 +177,7 @@ static void problem_note(struct proxy_dns_names *names, const struct proxy_dns_n
         cli_note(names->proxy->cli,
                  "DNS: upgrade the members, which cannot serve a proxy's DNS yet");
     } else {
-        cli_note(names->proxy->cli, "DNS: %.*s: %.*s", size, name->target,
+        cli_note(names->proxy->cli, "DNS: a member refused a lookup: %.*s",
                  proxy_answer_line_size(answer), (const char *)answer->body.data);
     }
 }

@@ -21,7 +21,7 @@ struct proxy_dns_name {
     struct proxy_answer *answer; /* the stored one from which `data` is, or NULL */
     uint64_t used_ms;
     uint64_t checked_ms; /* when the last request ended, or 0 */
-    uint64_t patient_ms; /* until then, queries wait for the running request */
+    uint64_t began_ms;   /* of the running request */
     bool is_first;       /* that request began without data */
     struct proxy_errand errand;
     TAILQ_ENTRY(proxy_dns_name) use;

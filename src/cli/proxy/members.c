@@ -232,18 +232,25 @@ static void probe_fail(struct proxy_member *member, const char *error)
     health_set(member, PROXY_DOWN);
 }
 
+bool proxy_members_have_failed(const struct proxy_members *members,
+                               const struct proxy_member *except)
+{
+    for (const struct proxy_member *at = members->at; at < members->at + PROXY_MEMBERS_MAX; at++) {
+        if (at != except && at->url[0] != '\0' && !at->has_failed) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* The address of a former member can pass to another cluster. But a cluster that was rebuilt from a backup also has a new
  * ID. So another ID is accepted only once the former cluster is gone. */
 static bool is_foreign(const struct proxy_member *member, const char *cluster)
 {
     const struct proxy_members *members = member->members;
-    bool has_others = false;
 
-    for (const struct proxy_member *at = members->at; at < members->at + PROXY_MEMBERS_MAX; at++) {
-        has_others |= at != member && at->url[0] != '\0' && !at->has_failed;
-    }
-    return (has_others || member->is_stranger) && members->cluster[0] != '\0' &&
-           strcmp(members->cluster, cluster) != 0;
+    return (!proxy_members_have_failed(members, member) || member->is_stranger) &&
+           members->cluster[0] != '\0' && strcmp(members->cluster, cluster) != 0;
 }
 
 static void status_take(struct proxy_member *member, const json_t *status)

@@ -62,6 +62,10 @@ void proxy_members_tick(struct proxy_members *members, uint64_t now_ms);
 /* Returns the best member that is neither down nor in the set `excluded`, or NULL. */
 struct proxy_member *proxy_members_choose(struct proxy_members *members, uint64_t excluded);
 
+/* Whether the last probe of each member has failed. `except` may be NULL. */
+bool proxy_members_have_failed(const struct proxy_members *members,
+                               const struct proxy_member *except);
+
 /* Records that a request to the member has failed, and has it probed at once. */
 void proxy_member_suspect(struct proxy_member *member, const char *error);
 

@@ -192,6 +192,7 @@ def test_answers_equal_those_of_a_member_after_random_changes():
             check("A 10.9.9.9" in world.ask("alias.service.consul"), "the recursor was not used")
             same(world.ask("1.0.0.10.in-addr.arpa", "PTR"), ["REFUSED"])
             same(world.ask("example.test"), ["REFUSED"])
+            same(world.node.json("/v1/dns/zone")["Recursors"], [], "the recursors for an anonymous caller")
 
 
 def test_the_settings_of_the_members_apply():
@@ -254,6 +255,8 @@ def test_random_names_use_bounded_resources_and_displace_nothing():
                 same(world.ask(WEB), FOUND, "the answer during the flood")
         world.register("web", "10.0.0.2")
         wait_for_value("a change during the flood", lambda: world.ask(WEB), ["NOERROR", "A 10.0.0.2"])
+        world.register("new")
+        wait_for_value("a new name beside the slow ones", lambda: world.ask("new.service.consul"), FOUND)
         sockets = len(os.listdir(f"/proc/{world.proxy.pid}/fd"))
         check(sockets < 100, f"{sockets} descriptors are open")
         grown_kib = resident_kib(world.proxy.process) - before_kib
@@ -306,6 +309,10 @@ def test_it_listens_only_on_loopback_and_serves_http_if_the_port_is_taken():
                 world.restart_proxy()
                 wait_for("the warning", lambda: "serving HTTP but not DNS" in world.proxy.log())
                 same(world.proxy.request("GET", LOOKUP).status, 200)
+        world.proxy.flags.remove(f"--dns-listen=127.0.0.1:{world.port}")
+        (world.folder / "proxy.env").write_text("RAFTKV_PROXY_DNS_LISTEN=off\r\n")
+        world.restart_proxy()
+        check("serving HTTP but not DNS" in world.proxy.log(), "an invalid setting is not reported")
 
 
 def test_saved_answers_outlast_a_crash_and_hold_no_secrets():
@@ -467,6 +474,13 @@ def test_names_under_a_template_do_not_displace_other_answers():
             wait_for_value("the answer", lambda: world.ask(f"geo{number}.query.consul"), FOUND)
         world.node.kill()
         same((world.ask(WEB), world.proxy.request("GET", LOOKUP).status), (FOUND, 200))
+
+
+def test_dns_leaves_the_machine_its_rate_of_requests():
+    with World("--max-requests-per-client=30") as world:
+        for number in range(200):
+            same(world.ask(f"none{number}.service.consul"), ["NXDOMAIN"])
+        same([path for path, status in world.seen if status == 429], [])
 
 
 run_cases([case for case in cases_in(globals()) if setting("CASE", "") in case.__name__])
