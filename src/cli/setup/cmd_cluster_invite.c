@@ -454,12 +454,26 @@ static bool program_token_add(struct invite *invite, const struct args *args, bo
     return true;
 }
 
+static bool is_output_file(void)
+{
+    struct stat status;
+
+    return fstat(STDOUT_FILENO, &status) == 0 && S_ISREG(status.st_mode);
+}
+
+/* A group's invitation is meant for further machines. So may be a file for an app, whose token is bound to no name. */
+static bool is_for_one_machine(const struct args *args)
+{
+    return args->host_prefix == NULL &&
+           (args_has(args, ARGS_SERVICE, ARGS_MACHINE) || !is_output_file());
+}
+
 static bool programs_invite(struct invite *invite, const struct args *args)
 {
     json_t *status = requests_fetch(&invite->site, "GET", "/v1/status/node", NULL);
     const bool is_known = status != NULL;
-    /* A group's invitation is meant for further machines, and an older member cannot record that one is used. */
-    const bool may_discard = args->host_prefix == NULL &&
+    /* An older member cannot record that an invitation is used. */
+    const bool may_discard = is_for_one_machine(args) &&
                              reply_take_number(status, "feature_level") >= RK_FEATURE_LEVEL_MAX;
     char list[ADDRESS_LIST_SIZE] = "";
 
@@ -545,10 +559,8 @@ static enum cli_exit usage_check(const struct cli *cli, const struct args *args,
 /* The shell creates a file for `>` with the user's umask. */
 static bool output_protect(const struct site *site)
 {
-    struct stat status;
-
-    return fstat(STDOUT_FILENO, &status) != 0 || !S_ISREG(status.st_mode) ||
-           fchmod(STDOUT_FILENO, 0600) == 0 || site_fail(site, "standard output");
+    return !is_output_file() || fchmod(STDOUT_FILENO, 0600) == 0 ||
+           site_fail(site, "standard output");
 }
 
 enum cli_exit cmd_cluster_invite(struct cli *cli, const struct args *args)

@@ -148,8 +148,10 @@ bool machine_token_install(struct machine_token *token, enum site_access access)
         return true;
     }
     if (token->is_kept) {
-        fprintf(site->cli->out, "Kept the token in %s, whose accessor is %s.\n", token->file.text,
-                chosen->accessor);
+        fprintf(site->cli->out,
+                "Kept the token in %s, whose accessor is %s. To replace it, repeat this with a new "
+                "invitation and `join --new-token`.\n",
+                token->file.text, chosen->accessor);
     }
     if (other->accessor[0] != '\0' && strcmp(other->accessor, chosen->accessor) != 0 &&
         !(token->is_kept && other->is_unused && settle(site, other, "DELETE"))) {

@@ -4,11 +4,11 @@
 # shellcheck source-path=SCRIPTDIR source=machines.sh
 . "$(dirname "$0")/machines.sh"
 
-# write FLAGS: stores a new invitation.
+# write FLAGS: stores a new invitation that `invite` has written to a pipe.
 write() {
     local flags
     read -ra flags <<<"$1"
-    raftkv cluster invite --dir m1 "${flags[@]}" >invitation 2>invited || fail "invite $1: $(<invited)"
+    raftkv cluster invite --dir m1 "${flags[@]}" 2>invited | cat >invitation || fail "invite $1: $(<invited)"
 }
 
 # use FOLDER [JOIN_FLAG...]: the proxy of mI listens on PORT + I.
@@ -133,6 +133,13 @@ joins m5
 joins m2
 cmp m4/apps/shop.token m5/apps/shop.token || fail "two new machines cannot share an invitation"
 at m4/apps/shop.token 200 GET app/shop
+tokens_grew_by 1
+
+note "an app's invitation in a file serves old and new machines in any order"
+raftkv cluster invite --dir m1 --app=shop >invitation 2>invited || fail "invite: $(<invited)"
+joins m2
+joins m11
+at m11/apps/shop.token 200 GET app/shop
 tokens_grew_by 1
 
 note "a clone and its original are invited again"
