@@ -141,9 +141,12 @@ const struct proxy_dns_name *proxy_dns_names_get(struct proxy_dns_names *names, 
 {
     struct proxy_dns_name *name = name_use(names, target);
     const uint64_t age_ms = name->checked_ms != 0 ? now_ms - name->checked_ms : UINT64_MAX;
-    const bool is_stored = name->answer != NULL;
 
     name->used_ms = now_ms;
+    if (name->answer != NULL && age_ms >= refresh_ms && name->errand.relay == NULL) {
+        data_update(names, name, NULL); /* the answer may have expired, or been removed */
+    }
+    const bool is_stored = name->answer != NULL;
     refresh_ms = is_stored ? refresh_ms : PROXY_DNS_REFRESH_MS;
     if (age_ms >= refresh_ms && name->errand.relay == NULL) {
         request_start(names, name, now_ms);
