@@ -87,7 +87,8 @@ def furnish():
     done(ROOT, "PUT", "apps/freeze/broken", headers={"X-Raftkv-Message": "why"})
     return {"": "", "app": "the-app", "key": "the-key", "prefix": "the-key",
             "session": session, "service": "web",
-            "lookup": "service/consul", "check": "beat", "node-name": "box", "state": "any", "event": "the-event",
+            "lookup": "service/consul",
+            "check": "beat", "node-name": "box", "state": "any", "event": "the-event",
             "query": done(ROOT, "POST", "query", QUERY)["ID"]}
 
 

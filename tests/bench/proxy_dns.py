@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """[CONSUL=PROGRAM] proxy_dns.py BUILD -- compares the DNS of a proxy with that of a Consul client agent.
 
-Each has one server behind it, with 100 services of ten instances. dnsperf keeps 64 UDP queries in flight. No process
-is tied to a core, because a Consul agent without its cache needs its server for each query."""
+Each has one server behind it, with 100 services of ten instances. dnsperf keeps 64 UDP queries in flight.
+No process is tied to a core, because a Consul agent without its cache needs its server for each query."""
 import contextlib
 import os
 import re

@@ -32,7 +32,7 @@ for i in 1 2 3; do
 done
 cluster_start
 catalog_wait
-dns_proxy_start
+dns_proxy_start --members-file "$WORK/members"
 registers h1 10.0.0.1 passing
 registers h2 10.0.0.2 warning
 registers h3 10.0.0.3 critical

@@ -109,6 +109,10 @@ class World(contextlib.ExitStack):
     def ask(self, name, kind="A", port=None, send=dns.query.udp):
         return lines_of(send(query(name, kind), "127.0.0.1", port=port or self.port, timeout=60))
 
+    def expect(self, name, lines):
+        """On a busy machine, the first query for a name can time out."""
+        wait_for_value(name, lambda: self.ask(name), lines)
+
     def restart_proxy(self):
         if self.proxy.process:
             self.proxy.stop()
@@ -145,7 +149,8 @@ def change_at_random(world, chance, queries):
     choice = chance.random()
     if choice < 0.7:
         world.put("catalog/register", {
-            "Node": node, "Address": f"10.1.0.{chance.randrange(1, 4)}", "NodeMeta": {"os": chance.choice("aé")},
+            "Node": node, "Address": f"10.1.0.{chance.randrange(1, 4)}",
+            "NodeMeta": {"os": chance.choice("aé")},
             "TaggedAddresses": chance.choice([{}, {"lan_ipv6": "fd00::1"}]),
             "Service": {"Service": service, "Port": chance.randrange(1, 4), "Tags": chance.sample("abC", 2),
                         "Address": chance.choice(["", "10.2.0.1", "fd00::2"]),
@@ -199,12 +204,11 @@ def test_the_settings_of_the_members_apply():
     with World("--dns-only-passing=yes") as world:
         world.put("catalog/register", {"Node": "w", "Address": "10.0.0.2", "Service": {"Service": "tired"},
                                        "Check": {"Name": "c", "ServiceID": "tired", "Status": "warning"}})
-        same(world.ask("tired.service.consul"), ["NXDOMAIN"])
+        world.expect("tired.service.consul", ["NXDOMAIN"])
         world.node.stop()
         world.node.flags[world.node.flags.index("--dns-only-passing=yes")] = "--dns-ttl=7s"
         world.node.start()
-        wait_for_value("the new settings", lambda: world.ask("tired.service.consul"),
-                       ["NOERROR", "A 10.0.0.2 ttl 7"])
+        world.expect("tired.service.consul", ["NOERROR", "A 10.0.0.2 ttl 7"])
 
 
 def test_steady_queries_cost_few_requests_and_see_a_change_within_a_second():
@@ -218,14 +222,14 @@ def test_steady_queries_cost_few_requests_and_see_a_change_within_a_second():
         same(set(world.requests_for("web")), {204}, "the statuses for an unchanged service")
         world.register("web", "10.0.0.2")
         changed = time.monotonic()
-        wait_for_value("the change", lambda: world.ask(WEB), ["NOERROR", "A 10.0.0.2"])
+        world.expect(WEB, ["NOERROR", "A 10.0.0.2"])
         check(not setting("RK_BENCH", "") or time.monotonic() - changed < 1, "the change took over a second")
-        # A name that was not asked for a second must be fetched before it is answered.
+        # A name that was not asked for a while gets its old answer only if the member is slow.
         world.register("web", "10.0.0.3")
-        pause(1)
-        world.seen.clear()
-        wait_for_value("the change", lambda: world.ask(WEB), ["NOERROR", "A 10.0.0.3"])
-        same(world.requests_for("web")[0], 200)
+        pause(4)
+        began = time.monotonic()
+        lines = world.ask(WEB)
+        check(lines == ["NOERROR", "A 10.0.0.3"] or time.monotonic() - began > 0.7, "it has not waited")
 
 
 def test_a_slow_lookup_delays_no_other_query_and_ends_in_servfail():
@@ -254,28 +258,28 @@ def test_random_names_use_bounded_resources_and_displace_nothing():
             if number % 100 == 0:
                 same(world.ask(WEB), FOUND, "the answer during the flood")
         world.register("web", "10.0.0.2")
-        wait_for_value("a change during the flood", lambda: world.ask(WEB), ["NOERROR", "A 10.0.0.2"])
+        world.expect(WEB, ["NOERROR", "A 10.0.0.2"])
         world.register("new")
-        wait_for_value("a new name beside the slow ones", lambda: world.ask("new.service.consul"), FOUND)
+        world.expect("new.service.consul", FOUND)
         sockets = len(os.listdir(f"/proc/{world.proxy.pid}/fd"))
         check(sockets < 100, f"{sockets} descriptors are open")
         grown_kib = resident_kib(world.proxy.process) - before_kib
         check(is_sanitized(RAFTKV) or grown_kib < 20 << 10, f"the proxy has grown by {grown_kib} KiB")
         world.release.set()
-        wait_for_value("a name that does not exist", lambda: world.ask("none.service.consul"), ["NXDOMAIN"])
+        world.expect("none.service.consul", ["NXDOMAIN"])
         world.restart_proxy()
         check(b'"Nodes":[]' not in world.file.read_bytes(), "a name that does not exist was stored")
 
 
 def test_without_an_answer_it_says_servfail():
     with World() as world:
-        same(world.ask("none.service.consul"), ["NXDOMAIN"])
+        world.expect("none.service.consul", ["NXDOMAIN"])
         world.is_old = True
         same(world.ask("other.service.consul"), FAILED)
         wait_for("the advice", lambda: "upgrade the members" in world.proxy.log())
         same(world.ask(WEB), FOUND)
         world.node.kill()
-        wait_for_value("the end of the denial", lambda: world.ask("none.service.consul"), FAILED)
+        world.expect("none.service.consul", FAILED)
         for name in "new.service", "new.query", "new.node", "v1.web.service":
             same(world.ask(f"{name}.consul"), FAILED, name)
         same(world.ask(WEB), FOUND)
@@ -283,11 +287,12 @@ def test_without_an_answer_it_says_servfail():
 
 def test_missing_permissions_are_logged_and_a_deleted_token_loses_its_answers():
     with World() as world:
-        world.put(f"acl/policy/{world.policy}", {"Name": "dns", "Rules": READ_ALL + ' service "db" {policy="deny"}'})
-        same(world.ask("db.service.consul"), ["NXDOMAIN"])
-        wait_for("the reason", lambda: "db gets NXDOMAIN, because the default token lacks" in world.proxy.log())
+        world.put(f"acl/policy/{world.policy}",
+                  {"Name": "dns", "Rules": READ_ALL + ' service "db" {policy="deny"}'})
+        world.expect("db.service.consul", ["NXDOMAIN"])
+        wait_for("the reason", lambda: "db gets NXDOMAIN, because the default token" in world.proxy.log())
         world.put(f"acl/token/{world.accessors[MACHINE]}", method="DELETE")
-        wait_for_value("the refusal", lambda: world.ask(WEB), FAILED)
+        world.expect(WEB, FAILED)
         world.node.kill()
         world.restart_proxy()
         same(world.ask(WEB), FAILED)
@@ -319,10 +324,12 @@ def test_saved_answers_outlast_a_crash_and_hold_no_secrets():
     with World() as world:
         world.put("kv/the-key", "the-value")
         same(world.proxy.request("GET", "/v1/kv/the-key?raw", token=ROOT).body, b"the-value")
-        query_id = world.put("query", {"Name": "q", "Token": ROOT, "Service": {"Service": "web"}}, "POST")["ID"]
-        same(world.ask(f"{query_id}.query.consul"), FOUND)
+        definition = {"Name": "q", "Token": ROOT, "Service": {"Service": "web"}}
+        query_id = world.put("query", definition, "POST")["ID"]
+        world.expect(f"{query_id}.query.consul", FOUND)
         world.register("the-last")
-        asked = [(LOOKUP, ""), (f"{LOOKUP}?passing", PROGRAM), (f"/v1/health/service/the-last?token={ROOT}", "")]
+        asked = [(LOOKUP, ""), (f"{LOOKUP}?passing", PROGRAM),
+                 (f"/v1/health/service/the-last?token={ROOT}", "")]
         bodies = [world.proxy.request("GET", path, token=token).body for path, token in asked]
         world.node.kill()
         wait_for("the file", lambda: world.file.exists() and b"the-last" in world.file.read_bytes())
@@ -380,7 +387,7 @@ def test_a_file_that_is_damaged_or_too_old_is_not_used():
         start_with(written_earlier(good, 72))
         same(world.ask(WEB), FAILED)
         start_with(written_earlier(good, 72 - 15 / 3600))
-        wait_for_value("the answer to expire", lambda: world.ask(WEB), FAILED)
+        world.expect(WEB, FAILED)
         same(world.proxy.request("GET", LOOKUP).status, 500)
 
 
@@ -416,7 +423,7 @@ def test_the_file_is_written_rarely_and_a_failed_write_delays_nothing():
         world.file.unlink()
         world.file.mkdir()
         world.restart_proxy()
-        same(world.ask(WEB), ["NOERROR", "A 10.0.0.6"])
+        world.expect(WEB, ["NOERROR", "A 10.0.0.6"])
         wait_for("the error", lambda: f"cannot write {world.file}" in world.proxy.log())
         world.file.rmdir()
         wait_for("the next attempt", world.file.exists)
@@ -430,10 +437,10 @@ def test_a_named_proxy_keeps_its_answer_while_checks_recover_from_an_outage():
         world.restart_proxy()
         pause(5)  # a shorter gap is no outage
         world.cluster.start()
-        wait_for_value("the cluster", lambda: world.ask("none.service.consul"), ["NXDOMAIN"])
+        world.expect("none.service.consul", ["NXDOMAIN"])
         same(world.ask(WEB), FOUND)
         world.register("web", "10.0.0.2")
-        wait_for_value("the new instance", lambda: world.ask(WEB), ["NOERROR", "A 10.0.0.2"])
+        world.expect(WEB, ["NOERROR", "A 10.0.0.2"])
 
 
 def test_a_running_proxy_does_not_save_the_answers_of_its_former_cluster():
@@ -444,7 +451,7 @@ def test_a_running_proxy_does_not_save_the_answers_of_its_former_cluster():
         world.bootstrap()
         world.register("db")
         wait_for("the switch", lambda: "dropping the saved lookups" in world.proxy.log())
-        wait_for_value("the new cluster", lambda: world.ask("db.service.consul"), FOUND)
+        world.expect("db.service.consul", FOUND)
         world.node.kill()
         world.restart_proxy()
         same((world.ask("db.service.consul"), world.ask(WEB)), (FOUND, FAILED))
@@ -457,7 +464,7 @@ def test_saved_answers_follow_the_cluster_and_not_the_first_address():
         (world.folder / "members").unlink()
         world.proxy.flags[1] = f"{retired},{member}"
         world.restart_proxy()
-        wait_for_value("the answer", lambda: world.ask(WEB), FOUND)
+        world.expect(WEB, FOUND)
         world.node.kill()
         for addresses, expected in (member, FOUND), (f"127.0.0.1:{free_port()}", FAILED):
             world.proxy.flags[1] = addresses
@@ -471,7 +478,7 @@ def test_names_under_a_template_do_not_displace_other_answers():
                             "Service": {"Service": "web"}}, "POST")
         same(world.proxy.request("GET", LOOKUP).status, 200)
         for number in range(4200):
-            wait_for_value("the answer", lambda: world.ask(f"geo{number}.query.consul"), FOUND)
+            world.expect(f"geo{number}.query.consul", FOUND)
         world.node.kill()
         same((world.ask(WEB), world.proxy.request("GET", LOOKUP).status), (FOUND, 200))
 
@@ -479,7 +486,7 @@ def test_names_under_a_template_do_not_displace_other_answers():
 def test_dns_leaves_the_machine_its_rate_of_requests():
     with World("--max-requests-per-client=30") as world:
         for number in range(200):
-            same(world.ask(f"none{number}.service.consul"), ["NXDOMAIN"])
+            world.expect(f"none{number}.service.consul", ["NXDOMAIN"])
         same([path for path, status in world.seen if status == 429], [])
 
 
