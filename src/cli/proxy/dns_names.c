@@ -219,7 +219,7 @@ void proxy_dns_names_init(struct proxy_dns_names *names, struct proxy *proxy)
     TAILQ_INIT(&names->by_use);
 }
 
-void proxy_dns_names_done(struct proxy_dns_names *names)
+void proxy_dns_names_clear(struct proxy_dns_names *names)
 {
     struct proxy_dns_name *next = NULL;
 

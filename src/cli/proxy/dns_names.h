@@ -40,7 +40,7 @@ struct proxy_dns_names {
 };
 
 void proxy_dns_names_init(struct proxy_dns_names *names, struct proxy *proxy);
-void proxy_dns_names_done(struct proxy_dns_names *names);
+void proxy_dns_names_clear(struct proxy_dns_names *names);
 
 /* Returns the name for a member's route, valid until the next turn, and fetches it if it is older than `refresh_ms`. Returns NULL
  * if no usable data is known. Adds to *gaps what the query lacks. */
