@@ -306,10 +306,27 @@ static const char *read_response(int client)
 
 static const char *const pipeline[] = {"alias.service.consul", "n1.node.consul"};
 
-START_TEST(connection_waits_for_its_recursion)
+/* RFC 7766 6.2.1.1: clients match responses by their IDs. */
+START_TEST(later_query_overtakes_a_recursion)
 {
     const int client = connect_and_send(pipeline, 2);
 
+    ck_assert_str_eq(read_response(client), "answer n1.node.consul A 10.0.0.9\n");
+    ck_assert_int_eq(read(client, response, 1), -1);
+    reply(receive(0), good);
+    ck_assert_str_eq(read_response(client), RESOLVED);
+    (void)close(client);
+}
+END_TEST
+
+START_TEST(connection_with_many_recursions_waits_for_one)
+{
+    const char *names[DNS_STREAM_DEFERRED_MAX + 1];
+
+    for (uint32_t i = 0; i <= DNS_STREAM_DEFERRED_MAX; i++) {
+        names[i] = pipeline[i == DNS_STREAM_DEFERRED_MAX];
+    }
+    const int client = connect_and_send(names, DNS_STREAM_DEFERRED_MAX + 1);
     ck_assert_int_eq(read(client, response, 1), -1);
     reply(receive(0), good);
     ck_assert_str_eq(read_response(client), RESOLVED);
@@ -341,6 +358,7 @@ TEST_SUITE(dns_recursor)
     tcase_add_test(tcase, server_that_failed_is_no_longer_asked_first);
     tcase_add_test(tcase, alias_is_sent_alone_after_the_last_timeout);
     tcase_add_test(tcase, recursions_are_limited_and_have_different_ids);
-    tcase_add_test(tcase, connection_waits_for_its_recursion);
+    tcase_add_test(tcase, later_query_overtakes_a_recursion);
+    tcase_add_test(tcase, connection_with_many_recursions_waits_for_one);
     tcase_add_test(tcase, response_of_a_closed_connection_does_not_reach_its_successor);
 }
