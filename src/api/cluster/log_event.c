@@ -98,10 +98,10 @@ static void limits_append(struct rk_buf *text, const uint64_t *limits)
 {
     char size[RK_SIZE_TEXT_SIZE];
 
-    if (limits[0] != 0) {
-        rk_buf_printf(text, "max-size %s", rk_size_text(limits[0], size));
+    if (limits[0] != SM_QUOTA_KEPT) {
+        rk_buf_printf(text, "max-size %s", limits[0] != 0 ? rk_size_text(limits[0], size) : "0");
     }
-    if (limits[1] != 0) {
+    if (limits[1] != SM_QUOTA_KEPT) {
         rk_buf_printf(text, "%smax-keys %" PRIu64, text->size > 0 ? ", " : "", limits[1]);
     }
 }
