@@ -156,7 +156,7 @@ static void settings_take(struct proxy_dns *dns, const json_t *zone)
     dns_server_configure(dns->server, (uint32_t)reply_take_number(zone, "TTL"), &recursors);
 }
 
-/* Every name depends on the datacenter and the TTL. Those rarely change, so no query waits for their refresh. */
+/* Every name depends on the datacenter and the TTL. Those rarely change, so only the first queries wait for them. */
 static bool hold(void *context)
 {
     struct proxy_dns *dns = context;
@@ -168,7 +168,8 @@ static bool hold(void *context)
         dns->zone_serial = zone->serial;
         settings_take(dns, zone->data);
     }
-    dns->zone_gaps = zone != NULL ? (struct dns_gaps){.is_missing = false} : gaps;
+    dns->zone_gaps =
+        zone != NULL && zone->checked_ms != 0 ? (struct dns_gaps){.is_missing = false} : gaps;
     dns->gaps = dns->zone_gaps;
     return zone != NULL;
 }
