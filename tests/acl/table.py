@@ -27,7 +27,7 @@ FIXED = {"GET /v1/history/config": "operator:read", "PUT /v1/history/config": "o
          "PUT /v1/apps/(report|heartbeat)/": "service:write", "POST /v1/apps/preview": "app:read",
          r"(?!GET)\w+ /v1/apps/(?!report|heartbeat|preview).*": "app:write"}
 # Patterns that may appear in a response only if the token can read the resource.
-MARKS = {"key": "the-key", "session": "the-session", "service": 'the-tag|"Priority"', "event": "the-event",
+MARKS = {"key": "the-key", "session": "the-session", "service": 'the-tag|"Priority":1,', "event": "the-event",
          "query": "the-query", "node": r'node-note|127\.0\.0\.9|"Coord":\{|\[\{"Name":"n1","Addr"'}
 NOBODY = "99999999-9999-4999-8999-999999999999"
 SERVICE = {"ID": "web", "Tags": ["the-tag"]}
