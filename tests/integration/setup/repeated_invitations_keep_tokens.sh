@@ -61,7 +61,8 @@ shop_passes() {
 
 must cluster init "n1=$NET.1" --dir m1 --dns >/dev/null
 root=m1/private/management.token
-on m1 kv put shop.yaml 'color: blue' && on m1 app set shop --layer shop.yaml >/dev/null || fail "no app"
+on m1 kv put shop.yaml 'color: blue' || fail "no key"
+on m1 app set shop --layer shop.yaml >/dev/null || fail "no app"
 at $root 200 PUT acl/policy -d '{"Name": "jobs", "Rules": "key_prefix \"jobs/\" { policy = \"write\" }"}'
 ports_choose 12
 tokens=$(on m1 acl token list --json | jq length)
@@ -106,7 +107,9 @@ done
 says "$(accessor_of m2/proxy.token)"
 [ "$(holds m2)" = "$before" ] || fail "the machine has changed"
 at $root 200 GET kv/locks/web/job
-[ "$BODY" = "$holder" ] && kill -0 "$app" "$lock" && shop_passes || fail "a program was interrupted"
+[ "$BODY" = "$holder" ] || fail "the lock has changed"
+kill -0 "$app" "$lock" || fail "a program has exited"
+shop_passes || fail "the app's check fails"
 kill "$app" "$lock"
 wait "$app" "$lock"
 
