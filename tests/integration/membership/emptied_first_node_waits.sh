@@ -33,6 +33,12 @@ regain_quorum() {
     cluster_wait
 }
 
+# An election leaves the outcome unknown, and the node may have joined all the same.
+# shellcheck disable=SC2317 # wait_for calls it
+is_replaced() {
+    "$RK_BUILD/raftkv" member replace n1 n1 "${PEER[1]}" || get_is 1 key kept
+}
+
 cluster_new 3
 cluster_use_tls
 INITIAL=n1=${PEER[1]}
@@ -67,7 +73,7 @@ wait_for 10 "node 1 to name the remedy" readyz_says 1 "replace the member"
 
 # The replacement has another ID than the one that the node derives from its settings.
 for _ in 1 2; do
-    "$RK_BUILD/raftkv" member replace n1 n1 "${PEER[1]}" || fail "replace"
+    wait_for 60 "the replacement" is_replaced
     wait_for 15 "node 1 to serve" get_is 1 key kept
     ! grep level=error "$WORK"/n?.log || fail "an ordinary join logged an error"
     node_kill 1
