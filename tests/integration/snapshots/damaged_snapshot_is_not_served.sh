@@ -29,11 +29,11 @@ snapshots_of() {
     find "$WORK/d$1/snapshots" -name '*.rks' | sort
 }
 
-# damage I FILE...: corrupts one byte of each file.
+# damage I FILE...: corrupts each file. In an encrypted one, a single byte may already have the new value.
 damage() {
     local file
     for file in "${@:2}"; do
-        printf 'X' | dd of="$file" bs=1 seek=200 conv=notrunc 2>"$WORK/dd" ||
+        printf 'XXXXXX' | dd of="$file" bs=1 seek=200 conv=notrunc 2>"$WORK/dd" ||
             fail "dd: $(cat "$WORK/dd")"
     done
 }
