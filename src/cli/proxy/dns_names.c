@@ -26,6 +26,7 @@ static int compare(const void *a, const void *b)
 
 static void request_end(struct proxy_dns_names *names, struct proxy_dns_name *name)
 {
+    proxy_errand_cancel(&name->errand);
     LIST_REMOVE(name, run);
     names->running_counts[name->is_first]--;
 }
@@ -33,7 +34,6 @@ static void request_end(struct proxy_dns_names *names, struct proxy_dns_name *na
 static void name_remove(struct proxy_dns_names *names, struct proxy_dns_name *name)
 {
     if (name->errand.relay != NULL) {
-        proxy_errand_cancel(&name->errand);
         request_end(names, name);
     }
     (void)tdelete(name, &names->tree, compare);
@@ -41,7 +41,6 @@ static void name_remove(struct proxy_dns_names *names, struct proxy_dns_name *na
     names->count--;
     proxy_answer_release(name->answer);
     json_decref(name->data);
-    rk_heap_free(name->target);
     rk_heap_free(name);
 }
 
@@ -68,16 +67,16 @@ static void data_update(struct proxy_dns_names *names, struct proxy_dns_name *na
 
 static struct proxy_dns_name *name_use(struct proxy_dns_names *names, const char *target)
 {
-    char *text = rk_heap_text(target);
-    struct proxy_dns_name key = {.target = text};
+    const struct proxy_dns_name key = {.target = target};
     struct proxy_dns_name *const *found = (void *)tfind(&key, &names->tree, compare);
-    struct proxy_dns_name *name = found != NULL ? *found : rk_heap_alloc(sizeof(*name));
+    struct proxy_dns_name *name = found != NULL ? *found : NULL;
 
-    if (found != NULL) {
-        rk_heap_free(text);
+    if (name != NULL) {
         TAILQ_REMOVE(&names->by_use, name, use);
     } else {
-        *name = key;
+        const size_t size = strlen(target) + 1;
+        name = rk_heap_alloc(sizeof(*name) + size);
+        *name = (struct proxy_dns_name){.target = memcpy(name + 1, target, size)};
         if (tsearch(name, &names->tree, compare) == NULL) {
             rk_heap_exhausted("a DNS name");
         }
@@ -93,7 +92,6 @@ static bool slow_request_end(struct proxy_dns_names *names, uint64_t now_ms)
     for (struct proxy_dns_name *at = LIST_FIRST(&names->running); at != NULL;
          at = LIST_NEXT(at, run)) {
         if (at->is_first && now_ms >= at->began_ms + SLOW_MS) {
-            proxy_errand_cancel(&at->errand);
             request_end(names, at);
             data_update(names, at, NULL);
             at->checked_ms = now_ms;

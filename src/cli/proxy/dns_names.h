@@ -14,9 +14,9 @@
 enum { PROXY_DNS_REFRESH_MS = 700 };
 
 struct proxy_dns_name {
-    char *target;
-    json_t *data;    /* a member's answer, or NULL if none is known */
-    uint64_t serial; /* changes with `data`; never 0 if there is some */
+    const char *target; /* follows the struct in its allocation */
+    json_t *data;       /* a member's answer, or NULL if none is known */
+    uint64_t serial;    /* changes with `data`; never 0 if there is some */
 
     struct proxy_answer *answer; /* the stored one from which `data` is, or NULL */
     uint64_t used_ms;
