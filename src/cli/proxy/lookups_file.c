@@ -50,9 +50,10 @@ static void file_write(struct proxy_lookups_file *file)
     for (const struct proxy_lookup *at = TAILQ_FIRST(&lookups->entries); at != NULL;
          at = TAILQ_NEXT(at, link)) {
         const struct proxy_answer *answer = at->answer;
-        if (!at->is_former && proxy_lookup_age_ms(at) < PROXY_SAVED_AGE_MS_MAX &&
+        const uint64_t age_ms = proxy_lookup_age_ms(at);
+        if (!at->is_former && age_ms < PROXY_SAVED_AGE_MS_MAX &&
             out.size + ENTRY_OVERHEAD + answer->head.size + answer->body.size <= FILE_SIZE_MAX) {
-            rk_write_u64(&out, proxy_lookup_age_ms(at));
+            rk_write_u64(&out, age_ms);
             rk_buf_append_byte(&out, at->id.has_default_token);
             rk_buf_append_byte(&out, at->id.is_dns_query);
             rk_buf_append(&out, at->id.token, sizeof(at->id.token));
@@ -183,7 +184,7 @@ void proxy_lookups_file_tick(struct proxy_lookups_file *file, uint64_t now_ms)
 
 void proxy_lookups_file_done(struct proxy_lookups_file *file)
 {
-    if (file->saver != NULL && is_outdated(file)) {
+    if (is_outdated(file)) {
         file_write(file);
     }
     proxy_saver_free(file->saver);
