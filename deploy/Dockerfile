@@ -9,7 +9,7 @@ RUN apt-get update \
     && apt-get install -y --no-install-recommends \
         autoconf automake make gcc libc6-dev pkg-config ca-certificates \
         libsqlite3-dev libmicrohttpd-dev libcurl4-openssl-dev libjansson-dev libgnutls28-dev zlib1g-dev \
-        libldns-dev libmsgpack-dev libunistring-dev libyaml-dev \
+        libisal-dev libldns-dev libmsgpack-dev libunistring-dev libyaml-dev nettle-dev \
     && rm -rf /var/lib/apt/lists/*
 WORKDIR /source
 COPY . .
@@ -26,7 +26,7 @@ FROM debian:12-slim
 RUN apt-get update \
     && apt-get install -y --no-install-recommends \
         ca-certificates libsqlite3-0 libmicrohttpd12 libcurl4 libjansson4 libgnutls30 libmsgpackc2 zlib1g \
-        libldns3 libunistring2 libyaml-0-2 \
+        libisal2 libldns3 libunistring2 libyaml-0-2 \
     && rm -rf /var/lib/apt/lists/* \
     && useradd --system --uid 8500 --home-dir /var/lib/raftkv --create-home raftkv \
     && chmod 0700 /var/lib/raftkv
