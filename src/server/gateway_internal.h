@@ -127,6 +127,7 @@ struct gateway {
     struct api_options api_options; /* owns client_loads */
     _Atomic uint32_t uploads_count; /* backup uploads; each also needs a file */
     struct http_sharing sharing;
+    bool has_logged_little_memory;
     struct http_budget *budget;      /* owned */
     struct ledger *streams_memory;   /* owned; bytes that event streams hold between slices */
     _Atomic uint64_t backup_sent_ms; /* see gateway_backup_sent_ms() */
@@ -225,6 +226,18 @@ void gateway_render_begin(struct call *call, uint32_t slot, struct http_response
 void gateway_render_keep(struct call *call, struct http_response *response);
 void gateway_render_continue(struct call *call);
 void gateway_render_end(struct call *call);
+
+/* gateway_gzip.c */
+bool gateway_gzip_is_wanted(const struct call *call, uint32_t status);
+/* Returns NULL if the loop has no time or memory to spare. */
+struct gzip_packer *gateway_gzip_begin(struct gateway_loop *loop);
+void gateway_gzip_end(struct gateway_loop *loop, struct gzip_packer *packer);
+/* Counts the time since `began_us` as spent on compression. */
+void gateway_gzip_charge(struct gateway_loop *loop, uint64_t began_us);
+/* Sets the headers of a compressed response. */
+void gateway_gzip_mark(struct http_response *response);
+/* Compresses the stream of a listing, if that is wanted and affordable. */
+void gateway_gzip_stream(const struct call *call, struct http_response *response);
 
 /* gateway_turns.c */
 /* Suspends the read until it is woken from `queue`, or with NULL until the next iteration of the loop. */

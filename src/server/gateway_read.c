@@ -154,6 +154,8 @@ static void finish_large(const struct reading *reading, struct http_response *re
     if (call->api.is_backup) {
         response->stream = gateway_backup_new(call, reading->root);
         response->is_bulk = true;
+    } else {
+        gateway_gzip_stream(call, response);
     }
     gateway_held_begin(call, reading->slot, response);
     gateway_respond(call, response);

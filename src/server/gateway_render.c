@@ -3,19 +3,12 @@
  * Rendering and compression run in slices of about a millisecond, one in each iteration of the loop. The
  * request that started the work drives it, and other requests wait in the entry's queue. Rendering never waits
  * for a client, so slow readers do not hold a root. */
-#include <stdio.h>
-#include <string.h>
-
 #include "api/answer.h"
-#include "api/conditions.h"
-#include "api/router.h"
 #include "backup/gzip.h"
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/heap.h"
 #include "base/min.h"
-#include "base/net/http_status.h"
-#include "server/accept_encoding.h"
 #include "server/gateway_internal.h"
 
 enum {
@@ -25,11 +18,6 @@ enum {
 
     GZIP_SIZE_MIN = 32 << 10,
     GZIP_STEP_SIZE = 16 << 10,
-    GZIPS_MAX = 4,
-    /* Compression costs more than rendering, and is wasted on data that is about to change again. It may take
-     * one part in GZIP_SHARE of the loop's time, averaged over GZIP_WINDOW_US. */
-    GZIP_SHARE = 20,
-    GZIP_WINDOW_US = 2000000,
 };
 
 static void buf_shrink(struct rk_buf *buf)
@@ -42,23 +30,6 @@ static void buf_shrink(struct rk_buf *buf)
 
 /* --- sending --- */
 
-/* A strong ETag promises equal bytes, so the compressed body needs its own. */
-static void etag_mark_compressed(struct http_response *response)
-{
-    char etag[128];
-
-    for (uint32_t i = 0; i < response->headers_count; i++) {
-        const struct http_field header = response->headers[i];
-        if (strcmp(header.name, "ETag") == 0 && *header.value == '"') {
-            (void)snprintf(etag, sizeof(etag), "%.*s" CONDITIONS_GZIP_SUFFIX "\"",
-                           (int)strlen(header.value) - 1, header.value);
-            response->headers[i] = response->headers[--response->headers_count];
-            http_response_header(response, "ETag", etag);
-            return;
-        }
-    }
-}
-
 static void send_entry(struct call *call, bool is_compressed)
 {
     struct gateway_loop *loop = call->loop;
@@ -68,12 +39,8 @@ static void send_entry(struct call *call, bool is_compressed)
     call->read.entry = NULL;
     http_response_init(&response, 0);
     answer_copy_head(&response, &entry->head, &loop->view);
-    /* A cache would apply the headers of a 304 to its stored body, which may be uncompressed. */
-    if (is_compressed && response.status != HTTP_STATUS_NOT_MODIFIED) {
-        http_response_header_static(&response, "Content-Encoding", "gzip");
-    }
     if (is_compressed) {
-        etag_mark_compressed(&response);
+        gateway_gzip_mark(&response);
     }
     http_response_share_body(&response, is_compressed ? &entry->compressed : &entry->body,
                              &entry->owner);
@@ -82,20 +49,16 @@ static void send_entry(struct call *call, bool is_compressed)
 
 /* --- compression --- */
 
-/* ACL objects contain secrets, which the compressed size could reveal (BREACH). The body of an error may still be
- * converted (http/error_response.h). */
 static bool wants_gzip(const struct call *call)
 {
-    return call->read.entry->body.size >= GZIP_SIZE_MIN && !call->api.route->is_of_acl &&
-           call->read.entry->head.status < HTTP_STATUS_BAD_REQUEST &&
-           accept_encoding_has_gzip(call->api.request);
+    return call->read.entry->body.size >= GZIP_SIZE_MIN &&
+           gateway_gzip_is_wanted(call, call->read.entry->head.status);
 }
 
 static void compression_stop(struct call *call)
 {
-    gzip_packer_free(call->read.gzip);
+    gateway_gzip_end(call->loop, call->read.gzip);
     call->read.gzip = NULL;
-    call->loop->gzips_count--;
 }
 
 /* Returns whether there is more to do. */
@@ -118,19 +81,14 @@ static bool compress_step(struct call *call)
 
 static void compress_slice(struct call *call)
 {
-    struct gateway_loop *loop = call->loop;
     struct cached_response *entry = call->read.entry;
     const uint64_t began_us = rk_monotonic_us();
-    uint64_t now_us = began_us;
     bool has_more = true;
 
-    while (has_more && now_us - began_us < SLICE_US) {
+    do {
         has_more = compress_step(call);
-        now_us = rk_monotonic_us();
-    }
-    /* The cap keeps a pause of the whole process from counting as work. */
-    loop->gzip_paid_us = (loop->gzip_paid_us > began_us ? loop->gzip_paid_us : began_us) +
-                         GZIP_SHARE * rk_min_u64(now_us - began_us, 2 * SLICE_US);
+    } while (has_more && rk_monotonic_us() - began_us < SLICE_US);
+    gateway_gzip_charge(call->loop, began_us);
     if (has_more) {
         gateway_wait(call, NULL);
         return;
@@ -146,21 +104,19 @@ static void compress_slice(struct call *call)
     send_entry(call, entry->compressed.size > 0);
 }
 
-static bool may_compress(const struct gateway_loop *loop)
-{
-    return loop->gzips_count < GZIPS_MAX && loop->gzip_paid_us < rk_monotonic_us() + GZIP_WINDOW_US;
-}
-
-static void compression_begin(struct call *call)
+/* Returns false if the loop cannot afford it. */
+static bool compression_begin(struct call *call)
 {
     struct cached_response *entry = call->read.entry;
 
+    call->read.gzip = gateway_gzip_begin(call->loop);
+    if (call->read.gzip == NULL) {
+        return false;
+    }
     entry->state = CACHED_COMPRESSING;
     rk_buf_init(&entry->compressed, entry->body.size / 10 * 9); /* must save at least 10% */
-    call->read.gzip = gzip_packer_new();
     call->read.gzip_offset = 0;
-    call->loop->gzips_count++;
-    compress_slice(call);
+    return true;
 }
 
 static void deliver(struct call *call)
@@ -175,8 +131,8 @@ static void deliver(struct call *call)
         call->read.entry = NULL;
         call->read.must_stream = true;
         gateway_wait(call, NULL);
-    } else if (is_wanted && entry->state == CACHED_READY && may_compress(call->loop)) {
-        compression_begin(call);
+    } else if (is_wanted && entry->state == CACHED_READY && compression_begin(call)) {
+        compress_slice(call);
     } else {
         send_entry(call, is_wanted && entry->compressed.size > 0);
     }

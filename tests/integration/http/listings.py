@@ -340,6 +340,18 @@ def stalled_readers_do_not_starve_others(client: Client) -> None:
     assert client.metric("response_cache_bytes") <= 32 << 20
 
 
+def streamed_listings_are_compressed(client: Client) -> None:
+    """Random values compress so little that a block can exceed the reader's buffer."""
+    chance = random.Random(2)
+    for number in range(14):
+        client.put(f"kv/huge/{number}", chance.randbytes(490000) if number % 4 == 0 else b"y" * 500000)
+    plain = client.get("kv/huge/?recurse")
+    packed = wait_for("the loop to have time for compression", lambda: (
+        response := client.get("kv/huge/?recurse", "gzip")).headers.get("Content-Encoding") and response)
+    assert packed.headers["Transfer-Encoding"] == "chunked" and packed.headers["Vary"] == "Accept-Encoding"
+    assert gzip.decompress(packed.body) == plain.body and len(packed.body) < len(plain.body) / 3
+
+
 def crowds(address: str) -> None:
     client = Client(address)
     client.put_keys("medium/", 1000, b"v" * 100)
@@ -354,6 +366,7 @@ def crowds(address: str) -> None:
     crowd_is_served(address, [unique("kv/medium/?recurse") for _ in range(200)])
     crowd_is_served(address, ["session/list"] * 200)
     stalled_readers_do_not_starve_others(client)
+    streamed_listings_are_compressed(client)
 
 
 if __name__ == "__main__":
