@@ -5,10 +5,8 @@
 
 enum {
     VISITS_PER_TURN_MAX = 64,
-    STARTS_PER_OLDEST = 8,
-    OVERLOAD_END_MS = 1000, /* after the last queued client gave up */
-    BURST_END_MS = 5000,    /* a burst is over when nobody has had to wait for this long */
-    EXTENSIONS_MAX = 3,     /* of a new connection's header timeout */
+    BURST_END_MS = 5000, /* a burst is over when nobody has had to wait for this long */
+    EXTENSIONS_MAX = 3,  /* of a new connection's header timeout */
 };
 
 static struct http_connection *first_in(const struct http_server *server, enum http_phase phase)
@@ -45,15 +43,9 @@ static void review_overdue(struct http_server *server)
     }
 }
 
-/* When the queue is longer than its clients' timeouts, the oldest client is always about to give up, and no
- * handshake would be of use. Most turns then go to the newest, and the rest ensure that nobody waits forever. */
 static struct http_connection *next_in_queue(const struct http_server *server)
 {
-    const struct http_handshakes *all = &server->handshakes;
-    const bool takes_newest =
-        server->now_ms < all->overload_until_ms && all->starts_count % STARTS_PER_OLDEST != 0;
-
-    return takes_newest
+    return http_queue_order_takes_newest(&server->handshakes.order, server->now_ms)
                ? (struct http_connection *)http_reaper_last(&server->reaper, HTTP_PHASE_QUEUED)
                : first_in(server, HTTP_PHASE_QUEUED);
 }
@@ -65,7 +57,7 @@ bool http_handshake_queue_drop_if_gone(struct http_connection *connection)
     if (!tls_first_bytes_have_ended(connection->watch.socket)) {
         return false;
     }
-    server->handshakes.overload_until_ms = server->now_ms + OVERLOAD_END_MS;
+    http_queue_order_note_gone(&server->handshakes.order, server->now_ms);
     http_linger_end(connection);
     return true;
 }
@@ -80,7 +72,7 @@ static void start_some(struct http_server *server)
             return;
         }
         if (!http_handshake_queue_drop_if_gone(connection)) {
-            server->handshakes.starts_count++;
+            server->handshakes.order.served_count++;
             started++;
             http_greeting_start_handshake(connection);
         }

@@ -84,6 +84,7 @@ static int socket_open(const struct addrinfo *info, bool listens)
         return -1;
     }
     if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes) != 0 ||
+        setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &yes, sizeof yes) != 0 || /* it is inherited */
         bind(fd, info->ai_addr, info->ai_addrlen) != 0 || (listens && listen(fd, SOMAXCONN) != 0)) {
         const int saved = errno;
         (void)close(fd);
@@ -258,7 +259,6 @@ static bool is_of_one_connection(int reason)
 
 static enum rk_status socket_accept(struct http_listener *listener, int *ret)
 {
-    const int yes = 1;
     int fd = -1;
 
     for (int i = 0; i < ACCEPT_RETRIES_MAX && fd < 0; i++) {
@@ -268,7 +268,6 @@ static enum rk_status socket_accept(struct http_listener *listener, int *ret)
         }
     }
     if (fd >= 0) {
-        (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &yes, sizeof yes);
         *ret = fd;
         return RK_OK;
     }
@@ -298,7 +297,7 @@ enum rk_status http_listener_accept(struct http_listener *listener, int *ret)
 
 /* A filter that drops the packets that open a connection, and no others: one whose handshake ends at this
  * moment inherits it. */
-void http_listener_refuse(const struct http_listener *listener)
+void http_listener_pause(const struct http_listener *listener, bool is_paused)
 {
     enum { FLAGS_AT = 13 }; /* in the TCP header */
     struct sock_filter no_syn[] = {
@@ -312,7 +311,8 @@ void http_listener_refuse(const struct http_listener *listener)
 
     for (int i = 0; i < 2 && sockets[i] >= 0; i++) {
         const int failed =
-            setsockopt(sockets[i], SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program);
+            setsockopt(sockets[i], SOL_SOCKET, is_paused ? SO_ATTACH_FILTER : SO_DETACH_FILTER,
+                       &program, sizeof program);
         RK_MAYBE(failed != 0); /* then a few may be reset */
     }
 }

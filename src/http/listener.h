@@ -7,6 +7,7 @@
 #ifndef RK_HTTP_LISTENER_H
 #define RK_HTTP_LISTENER_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -38,8 +39,8 @@ int http_listener_socket(const struct http_listener *listener);
  * dropped so that the listener does not stay readable forever). */
 RK_MUST_USE enum rk_status http_listener_accept(struct http_listener *listener, int *ret);
 
-/* Stops new connections; queued ones can still be accepted. A client that connects between this call and
- * http_listener_close() is refused instead of being connected and then reset. */
-void http_listener_refuse(const struct http_listener *listener);
+/* While it is paused, new clients get no reply and repeat their SYN, and queued connections can still be accepted. A client
+ * that connects between a pause and http_listener_close() is refused instead of being connected and then reset. */
+void http_listener_pause(const struct http_listener *listener, bool is_paused);
 
 #endif

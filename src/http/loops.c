@@ -12,10 +12,12 @@
 #include "base/os/busy_poll.h"
 #include "base/queue.h"
 #include "base/thread.h"
+#include "http/arrivals.h"
 #include "http/budget.h"
 #include "http/overflow.h"
 #include "http/quotas.h"
 #include "http/reaper.h"
+#include "http/sharing.h"
 
 enum {
     TURN_WAIT_MS_MAX = 1000,
@@ -27,6 +29,9 @@ enum {
     OPEN_MS_MAX = 500,   /* a stop lets new ones in for no longer, quiet or not */
     HANDSHAKE_MS = 20,   /* those under way then may still end */
     ACCEPTS_PER_TURN_MAX = 64,
+    LATE_MS = 100, /* a loop is behind if a full batch of connections has waited this long */
+    /* A loop that is behind takes in far more than it serves, so that they wait where it can choose among them. */
+    ADMITS_PER_TURN_MAX = 32,
 };
 
 enum loops_phase { LOOPS_SERVE, LOOPS_DRAIN, LOOPS_STOP };
@@ -38,12 +43,14 @@ struct loop {
     struct http_loops *loops;
     struct http_server *server;
     struct rk_queue *inbox; /* int: a socket, or INBOX_WAKE */
+    struct http_arrivals arrivals;
     struct rk_meter *meter;
     int epoll;
     pthread_t thread;
     bool is_running;
     _Atomic bool is_closed; /* it knows that the listener is closed */
     _Atomic bool is_drained;
+    _Atomic bool is_swamped;     /* its queue of arrivals is full of clients that give up */
     uint32_t assigned_count;     /* sockets ever given to it; the accepting loop's own count */
     _Atomic uint32_t gone_count; /* of these, how many are closed */
     uint32_t taken_count;
@@ -68,6 +75,8 @@ struct http_loops {
     _Atomic uint64_t open_until_ms; /* when it stops */
     uint64_t close_at_ms;           /* of the listener, once it refuses; the accepting loop's */
     _Atomic bool is_closed;         /* the listener; all who were let in are handed out */
+    bool is_paused;                 /* the listener; the accepting loop's */
+    _Atomic bool is_crowded;        /* near the limit of connections */
     _Atomic bool was_cut_off;
     _Atomic uint64_t turned_away;
     uint32_t count;
@@ -75,15 +84,24 @@ struct http_loops {
 };
 
 /* Takes the last socket of a full batch, behind which others have waited about as long. Nothing has been sent on it, so
- * the kernel's idle time is its age. */
-static void note_queue_age(struct loop *loop, int socket)
+ * the kernel's idle time is its age. Returns whether it is late. */
+static bool note_queue_age(struct loop *loop, int socket)
 {
     const uint32_t age_ms = http_watch_unsent_ms(&(struct http_watch){.socket = socket});
     const uint64_t now_ms = rk_monotonic_ms();
 
-    if (age_ms != UINT32_MAX && age_ms < now_ms) {
-        loop->queued_since_ms = rk_min_u64(loop->queued_since_ms, now_ms - age_ms);
+    if (age_ms == UINT32_MAX || age_ms >= now_ms) {
+        return false;
     }
+    loop->queued_since_ms = rk_min_u64(loop->queued_since_ms, now_ms - age_ms);
+    return age_ms >= LATE_MS;
+}
+
+static uint32_t connections_max(const struct http_loops *loops)
+{
+    const struct http_server_options *server = &loops->options.server;
+
+    return server->sharing != NULL ? server->sharing->connections_max : server->connections_max;
 }
 
 /* ---- accepting: the first loop's ---- */
@@ -105,7 +123,10 @@ static struct loop *loop_for_next(struct http_loops *loops)
             best = &loops->loops[i];
         }
     }
-    return sum < loops->options.server.connections_max ? best : NULL;
+    const uint32_t max = connections_max(loops);
+    atomic_store_explicit(&loops->is_crowded, sum >= max - max / SHARE_FACTOR,
+                          memory_order_relaxed);
+    return sum < max ? best : NULL;
 }
 
 static void hand_out(struct http_loops *loops, int socket, uint64_t now_ms)
@@ -122,13 +143,14 @@ static void hand_out(struct http_loops *loops, int socket, uint64_t now_ms)
 static void accept_waiting(struct http_loops *loops, uint64_t now_ms)
 {
     enum rk_status status = RK_OK;
+    int count = ACCEPTS_PER_TURN_MAX;
 
-    for (int i = 0; i < ACCEPTS_PER_TURN_MAX && status == RK_OK; i++) {
+    for (int i = 0; i < count && status == RK_OK; i++) {
         int socket = -1;
         status = http_listener_accept(loops->listener, &socket);
         if (status == RK_OK) {
-            if (i == ACCEPTS_PER_TURN_MAX - 1) {
-                note_queue_age(&loops->loops[0], socket);
+            if (i == count - 1 && note_queue_age(&loops->loops[0], socket)) {
+                count = HTTP_ARRIVALS_PER_TURN_MAX;
             }
             hand_out(loops, socket, now_ms);
         } else if (status == RK_BUSY) {
@@ -137,23 +159,58 @@ static void accept_waiting(struct http_loops *loops, uint64_t now_ms)
     }
 }
 
+/* When clients come back faster than they can even be dropped, the kernel's queue fills, and everybody has gone before being
+ * accepted. A pause leaves the excess with the clients instead. A shorter listen() backlog would bring SYN cookies, with
+ * which a full queue resets patient clients. */
+static void pause_if_swamped(struct http_loops *loops)
+{
+    bool is_swamped = false;
+
+    for (uint32_t i = 0; i < loops->count; i++) {
+        is_swamped |= loops->loops[i].is_swamped;
+    }
+    if (is_swamped != loops->is_paused && loops->close_at_ms == 0) {
+        loops->is_paused = is_swamped;
+        http_listener_pause(loops->listener, is_swamped);
+    }
+}
+
 /* ---- a loop's turn ---- */
 
-static void inbox_take(struct loop *loop)
+/* Near the limit of connections nobody is held back, because only the server can make room for renewals (sharing.h). */
+static void arrivals_run(struct loop *loop, uint64_t now_ms)
 {
-    int sockets[ACCEPTS_PER_TURN_MAX];
-    const uint32_t count = rk_queue_pop(loop->inbox, sockets, ACCEPTS_PER_TURN_MAX);
+    const struct http_loops *loops = loop->loops;
+    struct http_arrivals *arrivals = &loop->arrivals;
 
-    if (count == ACCEPTS_PER_TURN_MAX) {
-        note_queue_age(loop, sockets[count - 1]);
-    }
+    http_arrivals_admit(
+        arrivals, loops->is_crowded ? HTTP_ARRIVALS_PER_TURN_MAX : ADMITS_PER_TURN_MAX, now_ms);
+    loop->is_swamped = http_queue_order_is_overloaded(&arrivals->order, now_ms) &&
+                       arrivals->waiting.count > connections_max(loops) / 2 / loops->count;
+}
+
+static void inbox_take(struct loop *loop, uint64_t now_ms)
+{
+    int sockets[HTTP_ARRIVALS_PER_TURN_MAX];
+    const uint32_t count = rk_queue_pop(loop->inbox, sockets, HTTP_ARRIVALS_PER_TURN_MAX);
+    const bool is_late = count >= ACCEPTS_PER_TURN_MAX && note_queue_age(loop, sockets[count - 1]);
+    const bool is_behind = is_late || loop->arrivals.waiting.count > 0;
+
     for (uint32_t i = 0; i < count; i++) {
-        if (sockets[i] != INBOX_WAKE) {
-            loop->taken_count++;
+        loop->taken_count += sockets[i] != INBOX_WAKE;
+        if (sockets[i] != INBOX_WAKE && is_behind) {
+            http_arrivals_enter(&loop->arrivals, sockets[i], now_ms);
+        } else if (sockets[i] != INBOX_WAKE) {
             const enum rk_status status = http_server_add(loop->server, sockets[i]);
             RK_MAYBE(status != RK_OK); /* counted there */
         }
     }
+    /* The kernel's queue is strictly in order, so probes and fresh clients are found only by emptying it. */
+    if (is_behind && (count < HTTP_ARRIVALS_PER_TURN_MAX || loop->loops->is_crowded)) {
+        arrivals_run(loop, now_ms);
+    }
+    loop->queued_since_ms =
+        rk_min_u64(loop->queued_since_ms, http_arrivals_since_ms(&loop->arrivals));
 }
 
 /* Where the processor is scarce a turn takes long: silence begins when the answer is out, not when the turn
@@ -177,7 +234,8 @@ static void publish(struct loop *loop)
     loop->queued_since_ms =
         rk_min_u64(loop->queued_since_ms, http_server_queued_since_ms(loop->server));
     rk_meter_waiting(loop->meter, loop->queued_since_ms == UINT64_MAX ? 0 : loop->queued_since_ms);
-    atomic_store(&loop->gone_count, loop->taken_count - counts.connections);
+    atomic_store(&loop->gone_count,
+                 loop->taken_count - counts.connections - loop->arrivals.waiting.count);
     atomic_store_explicit(&loop->connections, counts.connections, memory_order_relaxed);
     atomic_store_explicit(&loop->suspended, counts.suspended, memory_order_relaxed);
     atomic_store_explicit(&loop->requests, counts.requests, memory_order_relaxed);
@@ -203,10 +261,12 @@ static int wait_ms(struct loop *loop, uint64_t now_ms)
         is_first(loop) ? http_overflow_deadline_ms(loop->loops->overflow) : UINT64_MAX;
 
     until_ms = overflow_ms < until_ms ? overflow_ms : until_ms;
-    if (atomic_load(&loop->loops->phase) != LOOPS_SERVE && now_ms + STOP_WAIT_MS_MAX < until_ms) {
+    const bool polls = atomic_load(&loop->loops->phase) != LOOPS_SERVE ||
+                       (is_first(loop) && loop->loops->is_paused);
+    if (polls && now_ms + STOP_WAIT_MS_MAX < until_ms) {
         until_ms = now_ms + STOP_WAIT_MS_MAX;
     }
-    if (until_ms <= now_ms) {
+    if (until_ms <= now_ms || loop->arrivals.waiting.count > 0) {
         return 0;
     }
     return until_ms - now_ms < TURN_WAIT_MS_MAX ? (int)(until_ms - now_ms) : TURN_WAIT_MS_MAX;
@@ -247,7 +307,10 @@ static void loop_turn(struct loop *loop)
     if (is_first(loop)) {
         http_overflow_run(loop->loops->overflow, now_ms);
     }
-    inbox_take(loop);
+    inbox_take(loop, now_ms);
+    if (is_accepting(loop)) {
+        pause_if_swamped(loop->loops);
+    }
     http_server_run(loop->server, now_ms);
     publish(loop);
 }
@@ -258,7 +321,7 @@ static void close_listener(struct http_loops *loops, uint64_t now_ms)
     int socket = -1;
 
     if (loops->close_at_ms == 0) {
-        http_listener_refuse(loops->listener);
+        http_listener_pause(loops->listener, true);
         loops->close_at_ms = now_ms + HANDSHAKE_MS;
     }
     if (now_ms < loops->close_at_ms) {
@@ -287,6 +350,7 @@ static bool is_quiet_for(const struct loop *loop, uint64_t now_ms, uint64_t want
 static bool is_empty(const struct loop *loop)
 {
     return http_server_counts(loop->server).connections == 0 && rk_queue_count(loop->inbox) == 0 &&
+           loop->arrivals.waiting.count == 0 &&
            (!is_first(loop) || http_overflow_count(loop->loops->overflow) == 0);
 }
 
@@ -362,6 +426,7 @@ static bool loop_open(struct http_loops *loops, uint32_t index)
     /* A busy loop must not lose connections. The drain and the stop each add an INBOX_WAKE. */
     loop->inbox = rk_queue_new(server.connections_max + 2, sizeof(int));
     loop->server = http_server_new(&server);
+    http_arrivals_init(&loop->arrivals, loop->server);
     loop->epoll = epoll_create1(EPOLL_CLOEXEC);
     atomic_store(&loop->turned_at_ms, rk_monotonic_ms());
     return loop->server != NULL && loop->epoll >= 0 &&
@@ -494,6 +559,7 @@ void http_loops_free(struct http_loops *loops)
         struct loop *loop = &loops->loops[i];
         RK_ASSERT(!loop->is_running);
         http_server_free(loop->server);
+        http_arrivals_done(&loop->arrivals);
         inbox_free(loop->inbox);
         if (loop->epoll >= 0) {
             (void)close(loop->epoll);
@@ -531,6 +597,7 @@ struct http_server_counts http_loops_counts(const struct http_loops *loops)
 {
     struct http_server_counts sum = {
         .refused = atomic_load(&loops->turned_away) + http_overflow_refused_count(loops->overflow),
+        .connections_max = connections_max(loops),
         .body_bytes_max = http_budget_size(loops->options.server.budget)};
 
     for (uint32_t i = 0; i < loops->count; i++) {

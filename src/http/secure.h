@@ -6,6 +6,7 @@
 #define RK_HTTP_SECURE_H
 
 #include "http/exchange.h"
+#include "http/queue_order.h"
 
 enum {
     HTTP_HANDSHAKES_MAX = 512,        /* concurrent, per loop; the oldest is evicted */
@@ -19,8 +20,7 @@ struct http_handshakes {
     uint64_t evicted_at_ms;
     /* For handshake_queue.c. */
     uint64_t burst_until_ms;
-    uint64_t overload_until_ms;
-    uint32_t starts_count;
+    struct http_queue_order order;
 };
 
 /* Returns true if another handshake can start without an eviction, or would evict one that has stalled. */

@@ -111,7 +111,7 @@ enum MHD_Result http_server_send(struct http_exchange *exchange)
 
 /* ---- requests ---- */
 
-static enum http_method method_of(const char *name)
+enum http_method http_method_of(const char *name)
 {
     static const char *const names[] = {
         [HTTP_GET] = "GET",     [HTTP_PUT] = "PUT",   [HTTP_DELETE] = "DELETE",
@@ -142,7 +142,7 @@ static enum MHD_Result on_head(struct http_exchange *exchange, const char *metho
     struct http_server *server = connection->server;
 
     exchange->request = (struct http_request){
-        .method = method_of(method),
+        .method = http_method_of(method),
         .method_name = method,
         .target = (const char *)exchange->target.data,
         .headers = exchange->fields,
@@ -163,7 +163,8 @@ static enum MHD_Result on_head(struct http_exchange *exchange, const char *metho
     if (!http_sharing_admit(exchange, verdict.has_body)) {
         return http_refuse(exchange, 429,
                            "too many connections are open, and this client holds its share of them "
-                           "(max-connections); close unused watches, or retry with backoff",
+                           "(max-connections, or fewer if memory is short); close unused watches, "
+                           "or retry with backoff",
                            true);
     }
     if (verdict.has_body && server->options.on_head != NULL) {

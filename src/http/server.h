@@ -187,10 +187,11 @@ struct http_server_counts {
     uint32_t connections;
     uint32_t suspended;
     uint64_t requests;
-    uint64_t refused;        /* rejected by validation or by a limit */
-    uint64_t body_bytes;     /* charged to the budget */
-    uint64_t body_bytes_max; /* its size; set only by http_loops_counts() */
-    uint64_t reaped;         /* connections closed as slow or idle */
+    uint64_t refused;         /* rejected by validation or by a limit */
+    uint64_t body_bytes;      /* charged to the budget */
+    uint64_t body_bytes_max;  /* its size; set only by http_loops_counts() */
+    uint32_t connections_max; /* the limit in force; likewise */
+    uint64_t reaped;          /* connections closed as slow or idle */
 };
 struct http_server_counts http_server_counts(const struct http_server *server);
 

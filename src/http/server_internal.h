@@ -40,6 +40,7 @@ struct http_server {
     struct http_handshakes handshakes;
 };
 
+enum http_method http_method_of(const char *name);
 void http_server_run_shards(struct http_server *server); /* then calls on_run_end */
 /* Queues the response of an ANSWERED exchange; libmicrohttpd may end the exchange at once. Only for the access
  * handler, which returns the result. */

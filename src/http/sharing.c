@@ -18,6 +18,14 @@ void http_sharing_init(struct http_sharing *sharing, uint32_t connections_max)
     sharing->reserved_count = (uint32_t)rk_min_u64(connections_max / 8, RESERVED_MAX);
     sharing->admitted = ledger_new("connections", connections_max - sharing->reserved_count);
     sharing->pending = ledger_new("silent-connections", connections_max);
+    sharing->connections_max = connections_max;
+}
+
+void http_sharing_limit(struct http_sharing *sharing, uint32_t connections_max)
+{
+    ledger_resize(sharing->admitted, connections_max - sharing->reserved_count);
+    ledger_resize(sharing->pending, connections_max);
+    sharing->connections_max = connections_max;
 }
 
 void http_sharing_done(struct http_sharing *sharing)
@@ -120,10 +128,11 @@ void http_sharing_reassign(struct http_exchange *exchange)
 
 static bool owner_holds_too_much(const struct http_connection *connection, uint64_t used)
 {
-    return !share_admits((struct share){.capacity = connection->server->options.connections_max,
-                                        .used = used,
-                                        .held = ledger_held_by_owner(&connection->hold)},
-                         0);
+    return !share_admits(
+        (struct share){.capacity = connection->server->options.sharing->connections_max,
+                       .used = used,
+                       .held = ledger_held_by_owner(&connection->hold)},
+        0);
 }
 
 static uint64_t open_count(const struct http_sharing *sharing)
@@ -186,7 +195,7 @@ static void evict_admitted(struct http_server *server)
     struct ledger *ledger = server->options.sharing->admitted;
     const uint64_t reserved = server->options.sharing->reserved_count;
     const uint64_t margin =
-        rk_min_u64(reserved, 1 + server->options.connections_max / MARGIN_DIVISOR);
+        rk_min_u64(reserved, 1 + server->options.sharing->connections_max / MARGIN_DIVISOR);
 
     for (uint32_t i = 0; i < EXAMINED_PER_RUN_MAX && !TAILQ_EMPTY(&server->admitted); i++) {
         struct http_connection *connection = TAILQ_FIRST(&server->admitted);
@@ -208,8 +217,7 @@ void http_sharing_make_room(struct http_server *server)
         return;
     }
     const uint64_t used = open_count(sharing);
-    const struct share all = {
-        .capacity = server->options.connections_max, .used = used, .held = used};
+    const struct share all = {.capacity = sharing->connections_max, .used = used, .held = used};
     server->is_crowded = !share_admits(all, sharing->reserved_count + 1);
     if (server->is_crowded) {
         evict_pending(server);

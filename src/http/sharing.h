@@ -16,9 +16,13 @@ struct http_sharing {
     struct ledger *admitted;
     struct ledger *pending;
     uint32_t reserved_count;
+    _Atomic uint32_t connections_max;
 };
 
 void http_sharing_init(struct http_sharing *sharing, uint32_t connections_max);
+/* Changes the limit, which must not exceed the first one, and must leave eight times the reserve. Connections beyond it are
+ * closed as in any shortage. */
+void http_sharing_limit(struct http_sharing *sharing, uint32_t connections_max);
 void http_sharing_done(struct http_sharing *sharing); /* all connections must be closed */
 
 #endif

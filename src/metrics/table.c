@@ -113,8 +113,9 @@ const struct metrics_row metrics_rows[METRICS_COUNT] = {
                                      "overdue, or whose predecessor is unusable.")},
     [METRIC_CONNECTIONS] = {GAUGE("raftkv_http_connections", WHOLE,
                                   "Number of open client connections.")},
-    [METRIC_CONNECTIONS_MAX] = {GAUGE("raftkv_http_max_connections", WHOLE,
-                                      "Maximum number of open client connections.")},
+    [METRIC_CONNECTIONS_MAX] = {GAUGE(
+        "raftkv_http_max_connections", WHOLE,
+        "Maximum number of open client connections, given the available memory.")},
     [METRIC_BODY_BYTES] = {GAUGE("raftkv_http_body_bytes", WHOLE,
                                  "Memory used by request bodies and their copies.")},
     [METRIC_BODY_BYTES_MAX] = {GAUGE("raftkv_http_max_body_bytes", WHOLE,

@@ -356,7 +356,8 @@ static const struct options_row rows[] = {
              "most receives HTTP 429, although probes, session renewals and TTL updates are "
              "still served. Each "
              "connection, including one that waits in a blocking query, needs a file descriptor. "
-             "If `ulimit -n` is too low, the node lowers this limit and logs the new value."},
+             "If `ulimit -n` is too low, the node lowers this limit and logs the new value. "
+             "It also allows only as many as fit in the memory that the data leaves."},
     {.key = "max-connections-per-client",
      .kind = OPTIONS_COUNT,
      .value = "0",

@@ -495,6 +495,7 @@ static void wait_for_stop(const struct lifecycle *life, const sigset_t *signals)
         if (number < 0) {
             tls_report_expiry(tls_modes(life->options->tls), &next_warning_s);
             gateway_audit_tick(life->gateway);
+            gateway_limit_connections(life->gateway);
             log_taps_wake();
             log_rotate(life->options);
             poll_dns_token(life);

@@ -242,7 +242,7 @@ static void read_server(const struct scraping *scraping, uint64_t *values)
     const struct dns_denials_totals denials = dns_denials_totals();
 
     values[METRIC_CONNECTIONS] = counts.connections;
-    values[METRIC_CONNECTIONS_MAX] = scraping->with.options->max_connections;
+    values[METRIC_CONNECTIONS_MAX] = counts.connections_max;
     values[METRIC_BODY_BYTES] = counts.body_bytes;
     values[METRIC_BODY_BYTES_MAX] = counts.body_bytes_max;
     values[METRIC_PENDING_WRITES_MAX] = scraping->with.options->max_pending_writes;

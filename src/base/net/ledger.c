@@ -44,6 +44,13 @@ void ledger_free(struct ledger *ledger)
     rk_heap_free(ledger);
 }
 
+void ledger_resize(struct ledger *ledger, uint64_t capacity)
+{
+    (void)pthread_mutex_lock(&ledger->lock);
+    ledger->capacity = capacity;
+    (void)pthread_mutex_unlock(&ledger->lock);
+}
+
 static bool clients_are_equal(const struct ledger_client *a, const struct ledger_client *b)
 {
     return a->has_token == b->has_token && a->lane == b->lane &&

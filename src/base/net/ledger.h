@@ -41,6 +41,9 @@ struct ledger;
 struct ledger *ledger_new(const char *resource, uint64_t capacity);
 void ledger_free(struct ledger *ledger); /* nothing may be held */
 
+/* Nothing is taken from those who then hold too much. */
+void ledger_resize(struct ledger *ledger, uint64_t capacity);
+
 /* Raises *hold to `amount`, or records a shortage and returns false. `client` matters only if the hold is empty. A client's
  * only hold may take all that is free, because it could otherwise be refused on an idle node. */
 RK_MUST_USE bool ledger_raise(struct ledger *ledger, struct ledger_hold *hold,

@@ -252,7 +252,7 @@ START_TEST(handshake_under_way_when_others_are_refused_gives_a_connection_that_h
     ck_assert_int_eq(setsockopt(wait.fd, IPPROTO_TCP, TCP_DEFER_ACCEPT, &seconds, sizeof seconds),
                      0);
     const int client = connected();
-    http_listener_refuse(listener);
+    http_listener_pause(listener, true);
     ck_assert_int_eq(send(client, "a", 1, 0), 1);
     ck_assert_int_eq(poll(&wait, 1, 3000), 1);
     ck_assert_int_eq(http_listener_accept(listener, &wait.fd), RK_OK);
