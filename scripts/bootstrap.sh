@@ -28,7 +28,7 @@ ci='ccache xz-utils zsh fish clang-tidy flake8 mypy eslint node-v8-compile-cache
     python3-wheel'
 clients='knot-dnsutils dnsmasq-base gunicorn haproxy nginx patroni python3-gevent python3-jsonschema
     python3-prometheus-client python3-venv redis-server uwsgi-core uwsgi-plugin-python3'
-bench='etcd-client etcd-server golang-go golang-etcd-server-dev unbound dnsperf wrk valgrind nftables'
+bench='etcd-client etcd-server golang-go golang-etcd-server-dev unbound dnsperf wrk valgrind nftables time'
 generators='python3-jsonschema python3-venv'
 # These tests need npm, Java and Maven. Use an existing installation if there is one.
 command -v npm >/dev/null || clients="$clients nodejs npm" generators="$generators nodejs npm"
