@@ -7,6 +7,7 @@
 #include "apps/write_check.h"
 #include "base/equal.h"
 #include "base/text/json_check.h"
+#include "base/utf8.h"
 #include "schema/text.h"
 #include "statemachine/apps/apps.h"
 
@@ -52,8 +53,7 @@ static bool is_json(struct rk_bytes text)
 {
     struct rk_json_fault fault;
 
-    (void)text_take(&text, "\xef\xbb\xbf");
-    return rk_json_check(text, DOCUMENT_DEPTH_MAX, &text, &fault) == RK_OK;
+    return rk_json_check(rk_utf8_skip_mark(text), DOCUMENT_DEPTH_MAX, &text, &fault) == RK_OK;
 }
 
 struct settings_source key_format_source(const struct api_call *call, const struct sm_root *root,

@@ -162,7 +162,7 @@ static bool profile_add(struct reader *reader, enum settings_format format,
 /* A failed command in a pipeline, or a lock without a value, leaves such a file. It may have document separators. */
 static bool is_blank(struct rk_bytes text, uint64_t *ret_size)
 {
-    (void)text_take(&text, "\xef\xbb\xbf");
+    text = rk_utf8_skip_mark(text);
     for (*ret_size = 0; *ret_size < text.size; ++*ret_size) {
         if (memchr(" \t\r\n\f-.", text.data[*ret_size], 7) == NULL) {
             return false;

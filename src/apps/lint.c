@@ -7,6 +7,7 @@
 #include "base/array.h"
 #include "base/ascii.h"
 #include "base/equal.h"
+#include "base/utf8.h"
 #include "schema/report.h"
 #include "schema/text.h"
 #include "settings/spelling.h"
@@ -148,7 +149,7 @@ void lint_file(struct merger *merger, uint32_t layer, struct rk_bytes text,
     struct lint *lint = &merger->lint;
 
     if (settings_format_or(merger->definition->layers.items[layer].format, key) == SETTINGS_YAML) {
-        (void)text_take(&text, "\xef\xbb\xbf");
+        text = rk_utf8_skip_mark(text);
         lint->yaml_texts[layer] = text;
     }
     for (uint32_t i = 0; i < settings->sections_count; i++) {

@@ -5,9 +5,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Extends `crc` (initially 0) over `size` bytes, using CPU instructions if available. rk_crc32c_portable()
- * is the table-driven equivalent. */
+/* Extends `crc` (initially 0) over `size` bytes, which must be fewer than 2 GiB. */
 uint32_t rk_crc32c(uint32_t crc, const void *data, size_t size);
-uint32_t rk_crc32c_portable(uint32_t crc, const void *data, size_t size);
 
 #endif

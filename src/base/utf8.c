@@ -1,50 +1,43 @@
 #include "base/utf8.h"
 
-static uint32_t size_by_lead(uint8_t lead)
-{
-    if (lead < 0x80) {
-        return 1;
-    }
-    if (lead < 0xc2 || lead > 0xf4) {
-        return 0; /* a continuation, an overlong form of ASCII, or past U+10FFFF */
-    }
-    if (lead < 0xe0) {
-        return 2;
-    }
-    return lead < 0xf0 ? 3 : 4;
-}
+#include <unistr.h>
 
-/* The second byte tells overlong forms, surrogates and what is past U+10FFFF. */
-static bool second_is_legal(uint8_t lead, uint8_t second)
+uint32_t rk_utf8_decode(struct rk_bytes text, uint32_t *ret_code)
 {
-    const uint8_t low = lead == 0xe0 ? 0xa0 : lead == 0xf0 ? 0x90 : 0x80;
-    const uint8_t high = lead == 0xed ? 0x9f : lead == 0xf4 ? 0x8f : 0xbf;
-    return low <= second && second <= high;
+    const int size = text.size > 0 ? u8_mbtoucr(ret_code, text.data, text.size) : 0;
+
+    return size > 0 ? (uint32_t)size : 0;
 }
 
 uint32_t rk_utf8_size(const uint8_t *data, uint32_t size)
 {
-    const uint32_t wanted = size == 0 ? 0 : size_by_lead(data[0]);
-    if (wanted > size || (wanted > 1 && !second_is_legal(data[0], data[1]))) {
+    uint32_t code = 0;
+
+    return rk_utf8_decode((struct rk_bytes){data, size}, &code);
+}
+
+uint32_t rk_utf8_text_size(struct rk_bytes bytes)
+{
+    if (bytes.size == 0) {
         return 0;
     }
-    for (uint32_t i = 2; i < wanted; i++) {
-        if ((data[i] & 0xc0) != 0x80) {
-            return 0;
-        }
-    }
-    return wanted;
+    const uint8_t *invalid = u8_check(bytes.data, bytes.size);
+    const size_t size = invalid != NULL ? (size_t)(invalid - bytes.data) : bytes.size;
+    return (uint32_t)strnlen((const char *)bytes.data, size);
 }
 
 bool rk_utf8_is_text(struct rk_bytes bytes)
 {
-    for (uint32_t at = 0, size = 0; at < bytes.size; at += size) {
-        size = rk_utf8_size(bytes.data + at, bytes.size - at);
-        if (size == 0 || bytes.data[at] == '\0') {
-            return false;
-        }
-    }
-    return true;
+    return rk_utf8_text_size(bytes) == bytes.size;
+}
+
+struct rk_bytes rk_utf8_skip_mark(struct rk_bytes text)
+{
+    const struct rk_bytes mark = rk_bytes_of(RK_UTF8_MARK);
+
+    return rk_bytes_has_prefix(text, mark)
+               ? (struct rk_bytes){text.data + mark.size, text.size - mark.size}
+               : text;
 }
 
 uint32_t rk_utf8_prefix_size(const uint8_t *data, uint32_t size, uint32_t size_max)
@@ -63,12 +56,7 @@ uint32_t rk_utf8_prefix_size(const uint8_t *data, uint32_t size, uint32_t size_m
 
 uint32_t rk_utf8_encode(uint32_t code, uint8_t *ret)
 {
-    static const uint8_t leads[] = {0x00, 0xc0, 0xe0, 0xf0};
-    const uint32_t more = (uint32_t)(code >= 0x80) + (code >= 0x800) + (code >= 0x10000);
-
-    for (uint32_t i = more; i > 0; i--, code >>= 6) {
-        ret[i] = (uint8_t)(0x80 | (code & 0x3f));
-    }
-    ret[0] = (uint8_t)(leads[more] | code);
-    return more + 1;
+    *ret = 0xff;
+    const int size = u8_uctomb(ret, code, RK_UTF8_SIZE_MAX);
+    return size > 0 ? (uint32_t)size : 1;
 }

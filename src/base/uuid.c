@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "base/hex.h"
+
 bool rk_uuid_equal(const struct rk_uuid *a, const struct rk_uuid *b)
 {
     return memcmp(a->bytes, b->bytes, RK_UUID_SIZE) == 0;
@@ -27,12 +29,10 @@ void rk_uuid_format(const struct rk_uuid *id, char text[RK_UUID_TEXT_SIZE])
     *to = '\0';
 }
 
-static int digit_of(char digit)
+/* Only the canonical form, in lower case, is an ID. */
+static uint32_t digit_of(char digit)
 {
-    if (digit >= '0' && digit <= '9') {
-        return digit - '0';
-    }
-    return digit >= 'a' && digit <= 'f' ? digit - 'a' + 10 : -1;
+    return digit >= 'A' && digit <= 'F' ? RK_HEX_NONE : rk_hex_value((uint8_t)digit);
 }
 
 enum rk_status rk_uuid_parse(const char *text, struct rk_uuid *ret)
@@ -46,9 +46,9 @@ enum rk_status rk_uuid_parse(const char *text, struct rk_uuid *ret)
         if (has_dash_before(i) && *text++ != '-') {
             return RK_INVALID;
         }
-        const int high = digit_of(text[0]);
-        const int low = digit_of(text[1]);
-        if (high < 0 || low < 0) {
+        const uint32_t high = digit_of(text[0]);
+        const uint32_t low = digit_of(text[1]);
+        if (high == RK_HEX_NONE || low == RK_HEX_NONE) {
             return RK_INVALID;
         }
         id.bytes[i] = (uint8_t)(high << 4 | low);

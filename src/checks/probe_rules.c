@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "base/clock.h"
+#include "base/net/origin.h"
 #include "base/text/parse.h"
 #include "checks/connector.h"
 
@@ -12,18 +13,17 @@ enum { NAMES_KEPT_MS = 5000 };
 static struct probe_listener listener_parse(const struct probe_own_port *own)
 {
     struct probe_listener ret = {.host = "0.0.0.0", .is_client = own->is_client};
-    const char *colon = strrchr(own->address, ':');
-    uint64_t port = 0;
+    const struct rk_address_parts parts = rk_address_split(own->address);
 
-    if (colon == NULL || rk_parse_u64(colon + 1, &port) != RK_OK || port > UINT16_MAX) {
+    if (parts.port < 0) {
         return ret;
     }
-    const char *host = own->address + (own->address[0] == '[');
-    const int size = (int)strcspn(host, host == own->address ? ":" : "%]");
-    if (size > 0) {
-        (void)snprintf(ret.host, sizeof ret.host, "%.*s", size, host);
+    if (parts.bare_host.size > 0) {
+        (void)snprintf(ret.host, sizeof ret.host, "%.*s", (int)parts.bare_host.size,
+                       (const char *)parts.bare_host.data);
+        ret.host[strcspn(ret.host, "%")] = '\0'; /* the zone */
     }
-    ret.port = (uint16_t)port;
+    ret.port = (uint16_t)parts.port;
     ret.stale_at_ms = target_host_parse(ret.host, &ret.addresses) ? UINT64_MAX : 0;
     return ret;
 }

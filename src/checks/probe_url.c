@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "base/assert.h"
+#include "base/net/origin.h"
 #include "base/text/parse.h"
 #include "registry/record.h"
 
@@ -76,11 +77,9 @@ const char *probe_url_set_endpoint(struct probe_url *url, const char *endpoint, 
                                    const char *path)
 {
     char text[2 * PROBE_ENDPOINT_SIZE];
-    const char *colon = strrchr(endpoint, ':');
-    uint64_t port = 0;
 
-    if (colon == NULL || rk_parse_u64(colon + 1, &port) != RK_OK ||
-        strpbrk(endpoint, "/?#@") != NULL || strlen(endpoint) >= PROBE_ENDPOINT_SIZE) {
+    if (rk_address_split(endpoint).port < 0 || strpbrk(endpoint, "/?#@") != NULL ||
+        strlen(endpoint) >= PROBE_ENDPOINT_SIZE) {
         return "the address must be HOST:PORT";
     }
     (void)snprintf(text, sizeof text, "%s://%s%s", is_tls ? "https" : "http", endpoint, path);

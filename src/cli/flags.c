@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/net/origin.h"
 #include "base/text/parse.h"
 #include "base/text/typed.h"
 #include "base/utf8.h"
@@ -96,19 +97,14 @@ static bool signal_store(const char *value, void *field)
 static bool listen_store(const char *value, void *field)
 {
     struct rk_ip_port *address = field;
-    const char *colon = strrchr(value, ':');
-    uint64_t port = 0;
+    const struct rk_address_parts parts = rk_address_split(value);
 
-    if (colon == NULL || rk_parse_u64(colon + 1, &port) != RK_OK || port == 0 ||
-        port > UINT16_MAX) {
+    if (parts.port <= 0 || (*value != '[' && strchr(value, ':') != parts.suffix)) {
         return false;
     }
-    *address = (struct rk_ip_port){.port = (uint16_t)port};
-    const size_t size = (size_t)(colon - value);
-    if (value[0] == '[' && colon[-1] == ']') {
-        return rk_ip_parse(value + 1, size - 2, address->address);
-    }
-    return size == 0 || (strchr(value, ':') == colon && rk_ip_parse(value, size, address->address));
+    *address = (struct rk_ip_port){.port = (uint16_t)parts.port};
+    return parts.host.size == 0 ||
+           rk_ip_parse((const char *)parts.bare_host.data, parts.bare_host.size, address->address);
 }
 
 static bool list_store(const char *value, void *field)

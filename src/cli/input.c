@@ -56,10 +56,10 @@ enum rk_status input_read_operand(const struct cli *cli, const char *text, struc
 
 static void text_normalize(struct rk_buf *buf)
 {
-    const bool has_mark = buf->size >= 3 && memcmp(buf->data, "\xef\xbb\xbf", 3) == 0;
+    const size_t start = buf->size - rk_utf8_skip_mark(rk_buf_bytes(buf)).size;
     size_t kept = 0;
 
-    for (size_t i = has_mark ? 3 : 0; i < buf->size; i++) {
+    for (size_t i = start; i < buf->size; i++) {
         if (buf->data[i] != '\r' || i + 1 == buf->size || buf->data[i + 1] != '\n') {
             buf->data[kept++] = buf->data[i];
         }

@@ -20,14 +20,14 @@ static bool is_bare_ipv6(const char *host)
 /* Removes the port from `host`, if present, and parses it. */
 static enum rk_status port_cut(char *host, uint64_t *port)
 {
-    char *colon = strrchr(host, ':');
+    const struct rk_address_parts parts = rk_address_split(host);
 
-    if (colon == NULL || strchr(colon, ']') != NULL) {
+    if (*parts.suffix == '\0') {
         return RK_OK;
     }
-    *colon = '\0';
-    const enum rk_status status = rk_parse_u64(colon + 1, port);
-    return status == RK_OK && *port >= 1 && *port <= PORT_MAX ? RK_OK : RK_INVALID;
+    host[parts.host.size] = '\0';
+    *port = (uint64_t)parts.port;
+    return parts.port > 0 ? RK_OK : RK_INVALID;
 }
 
 static bool is_plain(const char *text, const char *forbidden)

@@ -6,12 +6,10 @@
 #include "base/assert.h"
 #include "base/utf8.h"
 
-enum { CHARACTER_SIZE_MAX = 4 };
-
 struct filter {
     FILE *stream; /* NULL: the filter is not in use */
     FILE *terminal;
-    uint8_t held[CHARACTER_SIZE_MAX]; /* bytes whose meaning depends on the bytes that follow */
+    uint8_t held[RK_UTF8_SIZE_MAX]; /* bytes whose meaning depends on the bytes that follow */
     uint32_t held_size;
 };
 
@@ -20,15 +18,8 @@ static struct filter err_filter;
 
 uint32_t terminal_printable_size(const uint8_t *text, uint32_t text_size)
 {
-    const uint32_t size = rk_utf8_size(text, text_size);
-
-    if (size == 0) {
-        return 0;
-    }
-    uint32_t code = size == 1 ? text[0] : text[0] & (0x7fU >> size);
-    for (uint32_t i = 1; i < size; i++) {
-        code = code << 6 | (text[i] & 0x3fU);
-    }
+    uint32_t code = 0;
+    const uint32_t size = rk_utf8_decode((struct rk_bytes){text, text_size}, &code);
     const bool is_control = (code < 0x20 && code != '\t') || (code >= 0x7f && code <= 0x9f);
     const bool is_bidi = code == 0x061c || code == 0x200e || code == 0x200f ||
                          (code >= 0x202a && code <= 0x202e) || (code >= 0x2066 && code <= 0x2069);

@@ -5,6 +5,7 @@
 #include <strings.h>
 
 #include "base/ascii.h"
+#include "base/hex.h"
 
 static const char domain[] = "consul";
 static const char members_service[] = "consul";
@@ -68,15 +69,6 @@ static void read_query(struct dns_name *name, const struct rk_bytes *labels, uin
     }
 }
 
-static int hex_digit(char byte)
-{
-    const int letter = byte | 0x20;
-
-    return byte >= '0' && byte <= '9'       ? byte - '0'
-           : letter >= 'a' && letter <= 'f' ? letter - 'a' + 10
-                                            : -1;
-}
-
 /* Returns false unless `text` is exactly 2 * size hex digits. */
 static bool read_hex(const char *text, uint8_t *ret, size_t size)
 {
@@ -84,9 +76,9 @@ static bool read_hex(const char *text, uint8_t *ret, size_t size)
         return false;
     }
     for (size_t i = 0; i < size; i++) {
-        const int high = hex_digit(text[2 * i]);
-        const int low = hex_digit(text[2 * i + 1]);
-        if (high < 0 || low < 0) {
+        const uint32_t high = rk_hex_value((uint8_t)text[2 * i]);
+        const uint32_t low = rk_hex_value((uint8_t)text[2 * i + 1]);
+        if (high == RK_HEX_NONE || low == RK_HEX_NONE) {
             return false;
         }
         ret[i] = (uint8_t)(high << 4 | low);

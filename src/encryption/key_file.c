@@ -15,6 +15,7 @@
 #include "base/heap.h"
 #include "base/le.h"
 #include "base/text/parse.h"
+#include "base/utf8.h"
 
 enum { LINE_SIZE_MAX = 256 };
 enum { OPEN_FLAGS = O_RDONLY | O_CLOEXEC | O_NONBLOCK }; /* a FIFO would block */
@@ -136,12 +137,11 @@ static void make_durable(int fd, const char *path)
 
 struct key_file *key_file_read(const char *path, char *message, size_t message_size)
 {
-    static const struct rk_bytes byte_order_mark = {(const uint8_t *)"\xef\xbb\xbf", 3};
     struct key_file *file = key_file_new();
     const int fd = open(path, OPEN_FLAGS);
     const char *cause = text_read(fd, &file->text, &file->is_world_readable);
-    const struct rk_bytes text = rk_buf_bytes(&file->text);
-    uint32_t start = rk_bytes_has_prefix(text, byte_order_mark) ? byte_order_mark.size : 0;
+    const struct rk_bytes text = rk_utf8_skip_mark(rk_buf_bytes(&file->text));
+    uint32_t start = 0;
     uint32_t line = 0;
 
     for (; cause == NULL && start < text.size; line++) {

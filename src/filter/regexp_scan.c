@@ -1,5 +1,6 @@
 #include "filter/regexp_scan.h"
 
+#include "base/hex.h"
 #include "filter/utf8.h"
 
 bool pattern_fail(struct regexp_parser *parser, const char *fault)
@@ -48,15 +49,6 @@ uint32_t pattern_rune(struct regexp_parser *parser)
     return rune;
 }
 
-static uint32_t hex_digit(int byte)
-{
-    if (byte >= '0' && byte <= '9') {
-        return (uint32_t)(byte - '0');
-    }
-    const int letter = byte | 0x20;
-    return letter >= 'a' && letter <= 'f' ? (uint32_t)(letter - 'a') + 10 : 16;
-}
-
 /* After \x or \u: `count` digits, or any number of them in braces. */
 static uint32_t take_hex(struct regexp_parser *parser, uint32_t count)
 {
@@ -64,9 +56,9 @@ static uint32_t take_hex(struct regexp_parser *parser, uint32_t count)
     uint32_t value = 0;
     uint32_t digits = 0;
 
-    while (hex_digit(pattern_peek(parser)) < 16 && value <= REGEXP_RUNE_MAX &&
+    while (rk_hex_value((uint8_t)pattern_peek(parser)) != RK_HEX_NONE && value <= REGEXP_RUNE_MAX &&
            (is_braced || digits < count)) {
-        value = value << 4 | hex_digit(pattern_peek(parser));
+        value = value << 4 | rk_hex_value((uint8_t)pattern_peek(parser));
         digits++;
         pattern_skip(parser, 1);
     }

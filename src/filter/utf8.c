@@ -5,18 +5,12 @@
 
 uint32_t utf8_rune(struct rk_bytes text, uint32_t *ret_size)
 {
-    static const uint8_t masks[] = {0, 0x7f, 0x1f, 0x0f, 0x07};
-    const uint32_t size = rk_utf8_size(text.data, text.size);
+    uint32_t rune = text.data[0];
+    /* A match decodes every character, so ASCII avoids the call into the library. */
+    const uint32_t size = rune < 0x80 ? 1 : rk_utf8_decode(text, &rune);
 
     *ret_size = size > 0 ? size : 1;
-    if (size == 0) {
-        return REGEXP_NO_RUNE;
-    }
-    uint32_t rune = text.data[0] & masks[size];
-    for (uint32_t i = 1; i < size; i++) {
-        rune = rune << 6 | (text.data[i] & 0x3f);
-    }
-    return rune;
+    return size > 0 ? rune : REGEXP_NO_RUNE;
 }
 
 uint32_t utf8_last_rune(struct rk_bytes text, uint32_t *ret_size)

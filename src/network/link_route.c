@@ -6,6 +6,7 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/net/origin.h"
 
 enum {
     REFRESH_MS = 10 * 1000, /* between lookups of a name */
@@ -31,14 +32,14 @@ bool link_route_set(struct link_route *route, const char *address)
     if (address[0] != '\0' && strcmp(route->address, address) == 0) {
         return true;
     }
-    const char *colon = strrchr(address, ':');
-    if (!link_is_url_part(address, RK_ADDRESS_SIZE_MAX, "/?#@\\%\"<>{}|^`") || colon == NULL ||
-        colon - address >= TARGET_NAME_SIZE) {
+    const struct rk_address_parts parts = rk_address_split(address);
+    if (!link_is_url_part(address, RK_ADDRESS_SIZE_MAX, "/?#@\\%\"<>{}|^`") ||
+        *parts.suffix == '\0' || parts.host.size >= TARGET_NAME_SIZE) {
         return false;
     }
     memcpy(route->address, address, strlen(address) + 1);
-    memcpy(route->host, address, (size_t)(colon - address));
-    route->host[colon - address] = '\0';
+    memcpy(route->host, address, parts.host.size);
+    route->host[parts.host.size] = '\0';
     route->has_name = name_needs_lookup(route->host);
     return true;
 }
@@ -102,7 +103,7 @@ enum link_lookup link_route_apply(struct link_route *route, struct name_cache *n
     /* libcurl reuses connections by host name. An alias that changes with the addresses keeps requests
      * off connections to a former address, where another node may be listening by now. */
     (void)snprintf(alias, sizeof alias, "peer-%08x.invalid%.6s", (unsigned)entry->checksum,
-                   strrchr(route->address, ':'));
+                   rk_address_split(route->address).suffix);
     set_rules(route, easy, alias, entry->addresses);
     return LINK_LOOKUP_OK;
 }

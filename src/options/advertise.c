@@ -31,8 +31,8 @@ static void own_host_find(char host[INET_ADDRSTRLEN])
 static void derive(const char *listen, const char *host, size_t host_size, char ret[ADDRESS_SIZE])
 {
     char address[ADDRESS_SIZE] = "";
-    const int size =
-        snprintf(address, sizeof(address), "%.*s%s", (int)host_size, host, strrchr(listen, ':'));
+    const int size = snprintf(address, sizeof(address), "%.*s%s", (int)host_size, host,
+                              rk_address_split(listen).suffix);
 
     memcpy(ret, rk_address_is_wildcard(listen) && size < ADDRESS_SIZE ? address : listen,
            ADDRESS_SIZE);
@@ -50,7 +50,7 @@ void options_advertise_derive(struct options *options)
         derive(options->peer_listen, host, strlen(host), peer);
     }
     if (options->client_advertise[0] == '\0') {
-        derive(options->client_listen, peer, (size_t)(strrchr(peer, ':') - peer),
+        derive(options->client_listen, peer, rk_address_split(peer).host.size,
                options->client_advertise);
     }
 }

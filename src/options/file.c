@@ -7,6 +7,7 @@
 
 #include "base/assert.h"
 #include "base/text/typed.h"
+#include "base/utf8.h"
 #include "options/table.h"
 
 enum { ROWS_MAX = 128 };
@@ -105,33 +106,23 @@ static size_t line_size(const char *text, size_t size, size_t *ret_end)
     return at;
 }
 
-/* Editors of Windows save "Unicode" as UTF-16: with a mark, or half of the bytes are NUL. */
-static bool is_utf16(struct rk_bytes text)
-{
-    const uint8_t *at = text.data;
-
-    return text.size >= 2 && ((at[0] == 0xff && at[1] == 0xfe) ||
-                              (at[0] == 0xfe && at[1] == 0xff) || (at[0] == 0) != (at[1] == 0));
-}
-
 enum rk_status options_apply_text(const char *name, struct rk_bytes text, struct options *ret,
                                   char *message, size_t message_size)
 {
     struct reader reader = {
         .name = name, .line = 1, .options = ret, .message = message, .message_size = message_size};
-    const bool has_mark = text.size >= 3 && memcmp(text.data, "\xef\xbb\xbf", 3) == 0;
-    const char *at = (const char *)text.data + (has_mark ? 3 : 0);
-    size_t left = text.size - (has_mark ? 3 : 0);
+    const struct rk_bytes unmarked = rk_utf8_skip_mark(text);
+    const char *at = (const char *)unmarked.data;
+    size_t left = unmarked.size;
 
-    if (is_utf16(text)) {
-        return refuse(&reader, NULL, NULL, "the file is UTF-16; save it as UTF-8");
-    }
     for (; left > 0; reader.line++) {
         size_t end = 0;
         const size_t size = line_size(at, left, &end);
         const enum rk_status status = line_apply(&reader, at, size);
-        if (status != RK_OK) {
-            return status;
+        if (status != RK_OK) { /* a comment may be in any encoding */
+            return rk_utf8_is_text((struct rk_bytes){(const uint8_t *)at, (uint32_t)size})
+                       ? status
+                       : refuse(&reader, NULL, NULL, RK_UTF8_REFUSAL);
         }
         at += size + end;
         left -= size + end;

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "base/utf8.h"
 #include "encryption/keyring.h"
 #include "options/load.h"
 #include "options/table.h"
@@ -15,13 +16,9 @@ enum { WHY_SIZE = 256 };
 static const char *secret_parse(struct rk_buf *contents, char ret[OPTIONS_SECRET_SIZE])
 {
     static const char whitespace[] = " \t\r\n";
-    static const char byte_order_mark[] = "\xef\xbb\xbf";
 
     rk_buf_append_byte(contents, '\0');
-    const char *text = (const char *)contents->data;
-    if (strncmp(text, byte_order_mark, strlen(byte_order_mark)) == 0) {
-        text += strlen(byte_order_mark);
-    }
+    const char *text = (const char *)rk_utf8_skip_mark(rk_buf_bytes(contents)).data;
     text += strspn(text, whitespace);
     const size_t size = strcspn(text, whitespace);
     const char *end = text + size + strspn(text + size, whitespace);

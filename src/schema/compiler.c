@@ -5,6 +5,7 @@
 
 #include "base/assert.h"
 #include "base/heap.h"
+#include "base/utf8.h"
 #include "schema/compare.h"
 #include "schema/report.h"
 #include "schema/text.h"
@@ -185,7 +186,7 @@ static void skip_whitespace(struct rk_bytes *text)
 /* libyaml rejects some valid JSON, such as escaped surrogate pairs, and misreads comments in JSON. */
 static enum document_format detect_format(struct rk_bytes text)
 {
-    (void)text_take(&text, "\xef\xbb\xbf");
+    text = rk_utf8_skip_mark(text);
     skip_whitespace(&text);
     if (text_take(&text, "//") || text_take(&text, "/*")) {
         return DOCUMENT_JSON;

@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "base/heap.h"
+#include "base/utf8.h"
 #include "schema/parse.h"
 #include "schema/report.h"
 #include "schema/text.h"
@@ -20,7 +21,7 @@ enum rk_status document_parse(struct rk_bytes text, enum document_format format,
 
     /* The budget limits the number of nodes. */
     rk_buf_init(&builder.pending, SIZE_MAX);
-    (void)text_take(&text, "\xef\xbb\xbf");
+    text = rk_utf8_skip_mark(text);
     const bool is_ok =
         format == DOCUMENT_JSON ? parse_json(&builder, text, text) : parse_yaml(&builder, text);
     if (is_ok) {

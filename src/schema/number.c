@@ -3,6 +3,7 @@
 #include "base/ascii.h"
 #include "base/assert.h"
 #include "base/equal.h"
+#include "base/hex.h"
 #include "base/min.h"
 #include "schema/text.h"
 
@@ -20,20 +21,11 @@ struct literal {
     struct rk_bytes exponent;
 };
 
-static uint32_t digit_value(uint8_t byte)
-{
-    if (byte >= '0' && byte <= '9') {
-        return (uint32_t)(byte - '0');
-    }
-    const uint8_t letter = rk_ascii_lower(byte);
-    return letter >= 'a' && letter <= 'f' ? (uint32_t)(letter - 'a' + 10) : 16;
-}
-
 static struct rk_bytes take_digits(struct rk_bytes *rest, uint32_t base)
 {
     struct rk_bytes digits = {.data = rest->data};
 
-    while (rest->size > 0 && digit_value(*rest->data) < base) {
+    while (rest->size > 0 && rk_hex_value(*rest->data) < base) {
         rest->data++;
         rest->size--;
         digits.size++;
@@ -101,7 +93,7 @@ static void convert_base(struct number *number, struct rk_bytes digits, uint32_t
     uint8_t *first = end;
 
     for (uint32_t i = 0; i < digits.size; i++) {
-        uint32_t carry = digit_value(digits.data[i]);
+        uint32_t carry = rk_hex_value(digits.data[i]);
         for (uint8_t *digit = end; digit > first;) {
             digit--;
             carry += *digit * base;
@@ -121,7 +113,7 @@ static int64_t exponent_of(const struct literal *literal)
     uint64_t value = 0;
 
     for (uint32_t i = 0; i < literal->exponent.size; i++) {
-        value = rk_min_u64(value * 10 + digit_value(literal->exponent.data[i]), exponent_max);
+        value = rk_min_u64(value * 10 + rk_hex_value(literal->exponent.data[i]), exponent_max);
     }
     return literal->is_exponent_negative ? -(int64_t)value : (int64_t)value;
 }

@@ -6,6 +6,8 @@
 #include "base/array.h"
 #include "base/equal.h"
 #include "base/heap.h"
+#include "base/text/slice.h"
+#include "base/utf8.h"
 #include "schema/number.h"
 #include "schema/parse.h"
 #include "schema/report.h"
@@ -212,7 +214,7 @@ static bool read_scalar(struct reader *reader, const yaml_event_t *event)
     struct document_node node = node_at(event->start_mark);
 
     /* Concatenated files can have a byte-order mark in the middle, which libyaml would make part of a key. */
-    if (is_plain && memmem(text.data, text.size, "\xef\xbb\xbf", 3) != NULL) {
+    if (is_plain && text_contains(text, RK_UTF8_MARK)) {
         return builder_fail(builder, &node,
                             "a byte-order mark that is not at the beginning: were files joined?");
     }
@@ -385,8 +387,8 @@ static bool fail_parser(struct builder *builder, const yaml_parser_t *parser, st
     const char *problem = parser->problem != NULL ? parser->problem : "syntax error";
     if (parser->error == YAML_READER_ERROR) {
         parse_advance(&at, text, 0, (uint32_t)parser->problem_offset);
-        return builder_fail(builder, &at, "invalid YAML: %s; the input must be UTF-8 text",
-                            problem);
+        return rk_utf8_is_text(text) ? builder_fail(builder, &at, "invalid YAML: %s", problem)
+                                     : builder_fail(builder, &at, RK_UTF8_REFUSAL);
     }
     if (strstr(problem, "cannot start any token") != NULL) {
         return builder_fail(builder, &at,
@@ -434,9 +436,6 @@ bool parse_yaml_stream(struct builder *builder, struct rk_bytes text, struct rk_
 
     if (!builder_spend(builder, &start, START_STEPS + (uint64_t)text.size * BYTE_STEPS)) {
         return false;
-    }
-    if (text_take(&text, "\xff\xfe") || text_take(&text, "\xfe\xff")) {
-        return builder_fail(builder, &start, "the input is UTF-16: save it as UTF-8");
     }
     if (has_too_many_directives(text)) {
         return builder_fail(builder, &start, "more than %d %%TAG directives", TAG_DIRECTIVES_MAX);

@@ -2,6 +2,7 @@
 
 #include "base/equal.h"
 #include "base/min.h"
+#include "base/utf8.h"
 #include "schema/compare.h"
 #include "schema/parse.h"
 #include "schema/report.h"
@@ -163,7 +164,7 @@ enum rk_status settings_patch_with(const struct settings_source *source,
     /* The budget could not pay for parsing a longer text. The editor may write a final line break and remove it. */
     const size_t affordable = (size_t)rk_min_u64((uint64_t)budget->steps / 2, INT32_MAX);
     rk_buf_init(&edited, (size_t)rk_min_u64(room, affordable) + strlen("\r\n"));
-    (void)text_take(&text, "\xef\xbb\xbf");
+    text = rk_utf8_skip_mark(text);
     /* The byte-order mark. */
     rk_buf_append(&edited, source->text.data, source->text.size - text.size);
     status = value_patch(&value, &notation, (struct request){patch, source->document, listener},

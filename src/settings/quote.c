@@ -37,12 +37,9 @@ void quote_json(struct rk_buf *out, struct rk_bytes text)
 
 uint32_t quote_take_character(struct rk_bytes *text)
 {
-    const uint32_t size = rk_utf8_size(text->data, text->size);
-    uint32_t code = size > 1 ? text->data[0] & (0x7fU >> size) : text->data[0];
+    uint32_t code = 0;
+    const uint32_t size = rk_utf8_decode(*text, &code);
 
-    for (uint32_t i = 1; i < size; i++) {
-        code = code << 6 | (text->data[i] & 0x3fU);
-    }
     text->data += size;
     text->size -= size;
     return code;

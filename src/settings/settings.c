@@ -56,22 +56,10 @@ enum settings_format settings_format_parse(struct rk_bytes name)
     return format;
 }
 
-/* Returns the first line that is not UTF-8 text, or 0. */
-static uint32_t invalid_line(struct rk_bytes text)
-{
-    for (uint32_t at = 0, size = 0; at < text.size; at += size) {
-        size = rk_utf8_size(text.data + at, text.size - at);
-        if (size == 0 || text.data[at] == 0) {
-            return rk_json_line(text, text.data + at);
-        }
-    }
-    return 0;
-}
-
 /* Converts ISO 8859-1 to UTF-8. Returns false if the text is evidently in another encoding, or in two. */
 static bool latin1_convert(struct arena *arena, struct rk_bytes *text)
 {
-    uint8_t *converted = arena_alloc(arena, 2 * (size_t)text->size);
+    uint8_t *converted = arena_alloc(arena, 2 * (size_t)text->size + RK_UTF8_SIZE_MAX);
     uint32_t size = 0;
 
     for (uint32_t i = 0; i < text->size; i++) {
@@ -80,10 +68,8 @@ static bool latin1_convert(struct arena *arena, struct rk_bytes *text)
             rk_utf8_size(text->data + i, text->size - i) > 1) {
             return false;
         }
-        if (byte >= 0x80) {
-            converted[size++] = (uint8_t)(0xc0 | byte >> 6);
-        }
-        converted[size++] = byte >= 0x80 ? (uint8_t)(byte & 0xbf) : byte;
+        size +=
+            rk_utf8_encode(byte, converted + size); /* its bytes are the first 256 code points */
     }
     *text = (struct rk_bytes){.data = converted, .size = size};
     return true;
@@ -91,16 +77,14 @@ static bool latin1_convert(struct arena *arena, struct rk_bytes *text)
 
 static bool text_decode(struct reading *reading, struct rk_bytes *text)
 {
-    if (text_take(text, "\xff\xfe") || text_take(text, "\xfe\xff")) {
-        return reading_fail(reading, 1, "the file is UTF-16; save it as UTF-8");
-    }
-    (void)text_take(text, "\xef\xbb\xbf");
-    const uint32_t line = invalid_line(*text);
-    if (line == 0) {
+    *text = rk_utf8_skip_mark(*text);
+    const uint32_t text_size = rk_utf8_text_size(*text);
+    if (text_size == text->size) {
         return true;
     }
+    const uint32_t line = rk_json_line(*text, text->data + text_size);
     if (reading->format != SETTINGS_PROPERTIES || !latin1_convert(reading->builder.arena, text)) {
-        return reading_fail(reading, line, "the file is not UTF-8 text; save it as UTF-8");
+        return reading_fail(reading, line, RK_UTF8_REFUSAL);
     }
     reading->is_latin1 = true;
     reading_warn(reading, line, "the file is not UTF-8, so it is read as ISO 8859-1, as in Java");

@@ -6,6 +6,7 @@
 #include "base/array.h"
 #include "base/heap.h"
 #include "base/text/json_check.h"
+#include "base/utf8.h"
 #include "schema/layout.h"
 #include "schema/pointer.h"
 #include "schema/report.h"
@@ -110,7 +111,7 @@ static bool is_flow_yaml(const struct layout *layout, uint32_t at)
 
 static enum settings_format format_guess(struct rk_bytes key, struct rk_bytes text)
 {
-    (void)text_take(&text, "\xef\xbb\xbf");
+    text = rk_utf8_skip_mark(text);
     const struct layout layout = {.text = text};
     const uint32_t at = layout_next_token(&layout, 0);
     if (layout_is_at(&layout, at, "[{")) {

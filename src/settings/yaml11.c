@@ -7,6 +7,7 @@
 #include "base/array.h"
 #include "base/ascii.h"
 #include "base/equal.h"
+#include "base/hex.h"
 #include "settings/cursor.h"
 
 /* Longer numbers stay strings. The limit leaves room for converting hexadecimal digits to decimal. */
@@ -81,7 +82,6 @@ static uint32_t base_take(struct text_cursor *cursor)
 
 static bool integer_read(struct rk_bytes text, char *out)
 {
-    static const char digits[] = "0123456789abcdef";
     struct text_cursor cursor = {.rest = text};
     const bool is_negative = sign_take(&cursor);
     struct integer integer = {.count = 0};
@@ -91,10 +91,9 @@ static bool integer_read(struct rk_bytes text, char *out)
     }
     const uint32_t base = base_take(&cursor);
     while (cursor.rest.size > 0 && cursor_peek(&cursor) != ':') {
-        const uint8_t byte = rk_ascii_lower(cursor_take(&cursor));
-        const char *digit = memchr(digits, byte, base);
-        if (digit != NULL) {
-            integer_push(&integer, base, (uint32_t)(digit - digits));
+        const uint8_t byte = cursor_take(&cursor);
+        if (rk_hex_value(byte) < base) {
+            integer_push(&integer, base, rk_hex_value(byte));
         } else if (byte != '_') {
             return false;
         }
@@ -109,7 +108,7 @@ static bool integer_read(struct rk_bytes text, char *out)
         *out++ = '-';
     }
     while (integer.count > 0) {
-        *out++ = digits[integer.digits[--integer.count]];
+        *out++ = (char)('0' + integer.digits[--integer.count]);
     }
     *out = '\0';
     return true;

@@ -7,6 +7,7 @@
 #include "api/request.h"
 #include "api/router.h"
 #include "base/equal.h"
+#include "base/net/origin.h"
 #include "encryption/keyring.h"
 #include "tls/restart.h"
 #include "tls/state.h"
@@ -14,14 +15,10 @@
 /* The port is optional. Without a port, so are the brackets of an IPv6 address. */
 static bool is_at(const struct node_view_member *member, struct rk_bytes address)
 {
-    const char *own = member->peer_address;
-    const char *port = strrchr(own, ':');
-    const struct rk_bytes host = {(const uint8_t *)own,
-                                  (uint32_t)(port == NULL ? strlen(own) : (size_t)(port - own))};
+    const struct rk_address_parts own = rk_address_split(member->peer_address);
 
-    return rk_bytes_equal_text(address, own) || rk_bytes_equal(address, host) ||
-           (own[0] == '[' && host.size > 2 &&
-            rk_bytes_equal(address, (struct rk_bytes){host.data + 1, host.size - 2}));
+    return rk_bytes_equal_text(address, member->peer_address) ||
+           rk_bytes_equal(address, own.host) || rk_bytes_equal(address, own.bare_host);
 }
 
 static enum api_action agent_join_begin(struct api_call *call, const struct node_view *node,

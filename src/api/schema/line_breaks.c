@@ -7,6 +7,7 @@
 #include "api/key_format.h"
 #include "api/request.h"
 #include "api/router.h"
+#include "base/utf8.h"
 #include "schema/text.h"
 
 static bool is_put_of_a_value(const struct api_call *call)
@@ -18,7 +19,7 @@ static bool is_put_of_a_value(const struct api_call *call)
 
 static struct rk_bytes without_indent(struct rk_bytes text)
 {
-    (void)text_take(&text, "\xef\xbb\xbf");
+    text = rk_utf8_skip_mark(text);
     while (text_take(&text, " ") || text_take(&text, "\t")) {
     }
     return text;

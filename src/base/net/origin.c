@@ -2,6 +2,7 @@
 
 #include "base/ascii.h"
 #include "base/net/network.h"
+#include "base/text/parse.h"
 
 #define TEXT(text) ((struct rk_bytes){.data = (const uint8_t *)(text), .size = sizeof(text) - 1})
 
@@ -97,11 +98,29 @@ bool rk_host_is_loopback(struct rk_bytes host)
                                   rk_networks_have(&loopback, address));
 }
 
-bool rk_address_is_wildcard(const char *address)
+struct rk_address_parts rk_address_split(const char *address)
 {
     const char *colon = strrchr(address, ':');
+    const char *suffix = colon != NULL && strchr(colon, ']') == NULL ? colon : strchr(address, 0);
+    const struct rk_bytes host = {(const uint8_t *)address, (uint32_t)(suffix - address)};
+    const bool is_bracketed = host.size >= 2 && *address == '[' && suffix[-1] == ']';
+    uint64_t port = 0;
+    const bool has_port =
+        *suffix != '\0' && rk_parse_u64(suffix + 1, &port) == RK_OK && port <= UINT16_MAX;
 
-    return colon != NULL && address + strspn(address, "0.[:]") > colon;
+    return (struct rk_address_parts){
+        .host = host,
+        .bare_host = is_bracketed ? (struct rk_bytes){host.data + 1, host.size - 2} : host,
+        .suffix = suffix,
+        .port = has_port ? (int32_t)port : -1,
+    };
+}
+
+bool rk_address_is_wildcard(const char *address)
+{
+    const struct rk_address_parts parts = rk_address_split(address);
+
+    return *parts.suffix != '\0' && strspn(address, "0.[:]") > parts.host.size;
 }
 
 bool rk_origin_equal(const struct rk_origin *a, const struct rk_origin *b)

@@ -22,6 +22,17 @@ struct rk_origin {
 
 /* Parses "host" or "host:port". Returns false for anything else; *ret is then undefined. */
 bool rk_authority_parse(struct rk_bytes text, struct rk_authority *ret);
+
+struct rk_address_parts {
+    struct rk_bytes host;      /* as written */
+    struct rk_bytes bare_host; /* without the brackets of an IPv6 address */
+    const char *suffix;        /* ":PORT" as written, or "" */
+    int32_t port;              /* -1 unless it is a number up to 65535 */
+};
+
+/* Splits a configured "HOST[:PORT]". Unlike rk_authority_parse(), it leaves the host unchecked, which may be empty or have a zone. */
+struct rk_address_parts rk_address_split(const char *address);
+
 /* Parses "scheme://host[:port]", with an optional final slash. Returns false for anything else, such as "null". */
 bool rk_origin_parse(struct rk_bytes text, struct rk_origin *ret);
 

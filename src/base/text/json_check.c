@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/array.h"
+#include "base/hex.h"
 #include "base/le.h"
 #include "base/text/json_scan.h"
 #include "base/utf8.h"
@@ -55,7 +56,7 @@ static const struct {
     {"\xe2\x80\x9d", "typographic quote: JSON strings and names need plain double quotes"},
     {"\xe2\x80\x9e", "typographic quote: JSON strings and names need plain double quotes"},
     {"\xc2\xa0", "no-break space: JSON allows only spaces, tabs and line breaks as whitespace"},
-    {"\xef\xbb\xbf", "a byte-order mark that is not at the beginning: were files joined?"},
+    {RK_UTF8_MARK, "a byte-order mark that is not at the beginning: were files joined?"},
     {"True", "True must be written as true in JSON"},
     {"False", "False must be written as false in JSON"},
     {"None", "None must be written as null in JSON"},
@@ -138,17 +139,12 @@ static bool scan_number(struct scan *scan)
 /* Parses the four hex digits after `\u`. */
 static bool scan_code(struct scan *scan, uint32_t *ret)
 {
-    static const char digits[] = "0123456789abcdefABCDEF";
-
     *ret = 0;
     for (int i = 0; i < 4; i++) {
-        const char *digit =
-            scan->rest.size == 0 || *scan->rest.data == 0 ? NULL : strchr(digits, *scan->rest.data);
-        if (digit == NULL) {
+        if (scan->rest.size == 0 || rk_hex_value(*scan->rest.data) == RK_HEX_NONE) {
             return fail_here(scan, "invalid escape in string");
         }
-        const uint32_t value = (uint32_t)(digit - digits);
-        *ret = *ret << 4 | (value < 16 ? value : value - 6);
+        *ret = *ret << 4 | rk_hex_value(*scan->rest.data);
         step(scan, 1);
     }
     return true;
@@ -184,8 +180,7 @@ static bool scan_character(struct scan *scan)
     const uint32_t size = rk_utf8_size(scan->rest.data, scan->rest.size);
 
     if (size == 0) {
-        return fail_here(scan, "not UTF-8, but perhaps a code page such as Windows-1252: save the "
-                               "text as UTF-8");
+        return fail_here(scan, RK_UTF8_REFUSAL);
     }
     step(scan, size);
     return true;
@@ -320,23 +315,6 @@ static bool scan_value(struct scan *scan)
 
 /* --- the document --- */
 
-/* JSON starts with an ASCII character, so UTF-16 input has a byte-order mark or a NUL in its first two
- * bytes. */
-static bool scan_encoding(struct scan *scan)
-{
-    if (starts_with(scan, "\xff\xfe") || starts_with(scan, "\xfe\xff") ||
-        (scan->rest.size >= 2 && (scan->rest.data[0] == 0) != (scan->rest.data[1] == 0))) {
-        return fail_here(scan, "the input is UTF-16: save it as UTF-8");
-    }
-    if (starts_with(scan, "\x1f\x8b")) {
-        return fail_here(scan, "the input is gzip-compressed: decompress it first");
-    }
-    if (starts_with(scan, "\xef\xbb\xbf")) {
-        step(scan, 3);
-    }
-    return true;
-}
-
 static bool scan_end(struct scan *scan)
 {
     scan->element = 0;
@@ -364,23 +342,25 @@ uint32_t rk_json_line(struct rk_bytes document, const uint8_t *place)
 enum rk_status rk_json_check(struct rk_bytes document, uint32_t depth_max, struct rk_bytes *ret,
                              struct rk_json_fault *fault)
 {
-    struct scan scan = {.rest = document, .depth_max = depth_max};
-    struct rk_bytes text = document;
-    bool is_good = scan_encoding(&scan);
+    struct scan scan = {.rest = rk_utf8_skip_mark(document), .depth_max = depth_max};
 
-    if (is_good) {
-        skip_blanks(&scan);
-        text = scan.rest;
-        is_good = scan_value(&scan);
-        text.size -= scan.rest.size;
-    }
+    skip_blanks(&scan);
+    struct rk_bytes text = scan.rest;
+    const bool is_good = scan_value(&scan);
+    text.size -= scan.rest.size;
     if (is_good && scan_end(&scan)) {
         *ret = text;
         return RK_OK;
     }
-    *fault = (struct rk_json_fault){.offset = document.size - scan.rest.size,
-                                    .line = rk_json_line(document, scan.rest.data),
-                                    .element = scan.element,
-                                    .reason = scan.reason};
+    /* In another encoding, the syntax error is only a symptom. */
+    const uint32_t text_size = rk_utf8_text_size(document);
+    const uint32_t offset = document.size - scan.rest.size;
+    *fault = (struct rk_json_fault){offset, rk_json_line(document, scan.rest.data), scan.element,
+                                    scan.reason};
+    if (text_size < document.size) {
+        *fault =
+            (struct rk_json_fault){text_size, rk_json_line(document, document.data + text_size),
+                                   text_size == offset ? scan.element : 0, RK_UTF8_REFUSAL};
+    }
     return RK_INVALID;
 }

@@ -3,10 +3,12 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/hex.h"
 #include "base/le.h"
 #include "base/text/json_check.h"
 #include "base/text/json_scan.h"
 #include "base/text/json_usage.h"
+#include "base/utf8.h"
 
 /* What is walked was checked before: only its ends are looked for. */
 
@@ -175,8 +177,7 @@ static uint32_t take_code(struct rk_bytes *rest)
     uint32_t value = 0;
 
     for (int i = 0; i < 4; i++) {
-        const uint32_t digit = lower(rest->data[i]);
-        value = value << 4 | (digit <= '9' ? digit - '0' : digit - 'a' + 10);
+        value = value << 4 | rk_hex_value(rest->data[i]);
     }
     step(rest, 4);
     return value;
@@ -271,21 +272,9 @@ bool rk_json_is_given(const struct rk_json_value *value)
 
 static void append_utf8(struct rk_buf *buf, uint32_t code)
 {
-    if (code < 0x80) {
-        rk_buf_append_byte(buf, (uint8_t)code);
-    } else if (code < 0x800) {
-        rk_buf_append_byte(buf, (uint8_t)(0xc0 | code >> 6));
-        rk_buf_append_byte(buf, (uint8_t)(0x80 | (code & 0x3f)));
-    } else if (code < 0x10000) {
-        rk_buf_append_byte(buf, (uint8_t)(0xe0 | code >> 12));
-        rk_buf_append_byte(buf, (uint8_t)(0x80 | (code >> 6 & 0x3f)));
-        rk_buf_append_byte(buf, (uint8_t)(0x80 | (code & 0x3f)));
-    } else {
-        rk_buf_append_byte(buf, (uint8_t)(0xf0 | code >> 18));
-        rk_buf_append_byte(buf, (uint8_t)(0x80 | (code >> 12 & 0x3f)));
-        rk_buf_append_byte(buf, (uint8_t)(0x80 | (code >> 6 & 0x3f)));
-        rk_buf_append_byte(buf, (uint8_t)(0x80 | (code & 0x3f)));
-    }
+    uint8_t character[RK_UTF8_SIZE_MAX];
+
+    rk_buf_append(buf, character, rk_utf8_encode(code, character));
 }
 
 /* An escape whose backslash is gone; with a pair, both. */

@@ -6,6 +6,7 @@
 #include "base/ascii.h"
 #include "base/assert.h"
 #include "base/heap.h"
+#include "base/hex.h"
 #include "base/text/slice.h"
 
 enum {
@@ -92,7 +93,7 @@ static bool starts_with_secret(struct rk_bytes name, uint32_t at)
     uint32_t digits = 0;
 
     while (digits < SECRET_DIGITS && at + digits < name.size &&
-           memchr("0123456789abcdef", rk_ascii_lower(name.data[at + digits]), 16) != NULL) {
+           rk_hex_value(name.data[at + digits]) != RK_HEX_NONE) {
         digits++;
     }
     return digits == SECRET_DIGITS || memchr("=: ", name.data[at], 3) != NULL;

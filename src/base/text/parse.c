@@ -5,6 +5,7 @@
 #include <strings.h>
 
 #include "base/array.h"
+#include "base/hex.h"
 
 enum { FRACTION_DIGITS_MAX = 18 };
 
@@ -16,16 +17,6 @@ __extension__ typedef unsigned __int128 wide; /* fraction (60 bits) times unit (
 static bool is_digit(char c)
 {
     return '0' <= c && c <= '9';
-}
-
-/* The digit's value, or 16. */
-static unsigned hex_digit(uint8_t c)
-{
-    if ('0' <= c && c <= '9') {
-        return c - (unsigned)'0';
-    }
-    const uint8_t lower = c | 0x20;
-    return 'a' <= lower && lower <= 'f' ? lower - (unsigned)'a' + 10 : 16;
 }
 
 /* Reads the digits at *at and moves it behind them. RK_TOO_LARGE (past 2^64 - 1) still moves. */
@@ -63,7 +54,7 @@ enum rk_status rk_parse_hex64(const char *text, uint64_t *ret)
     uint64_t value = 0;
     size_t size = 0;
     for (; text[size] != '\0'; size++) {
-        const unsigned digit = hex_digit((uint8_t)text[size]);
+        const unsigned digit = rk_hex_value((uint8_t)text[size]);
         if (digit == 16 || size == 16) {
             return RK_INVALID;
         }
@@ -250,8 +241,8 @@ static bool escapes_count(struct rk_bytes text, uint32_t *ret_count)
         if (text.data[i] != '%') {
             continue;
         }
-        if (text.size - i < 3 || hex_digit(text.data[i + 1]) == 16 ||
-            hex_digit(text.data[i + 2]) == 16) {
+        if (text.size - i < 3 || rk_hex_value(text.data[i + 1]) == 16 ||
+            rk_hex_value(text.data[i + 2]) == 16) {
             return false;
         }
         count++;
@@ -283,7 +274,7 @@ enum rk_status rk_percent_decode(struct rk_bytes text, bool plus_is_space, struc
     for (uint32_t i = 0; i < text.size; i++) {
         uint8_t byte = text.data[i];
         if (byte == '%') {
-            byte = (uint8_t)(hex_digit(text.data[i + 1]) << 4 | hex_digit(text.data[i + 2]));
+            byte = (uint8_t)(rk_hex_value(text.data[i + 1]) << 4 | rk_hex_value(text.data[i + 2]));
             i += 2;
         } else if (byte == '+' && plus_is_space) {
             byte = ' ';

@@ -84,9 +84,8 @@ bool merge_patch_check(const struct cli *cli, const char *const *assignments)
 
 static bool is_quoted(struct rk_bytes text, const struct document_node *node)
 {
-    struct text_cursor cursor = {.rest = text, .line = 1};
+    struct text_cursor cursor = {.rest = rk_utf8_skip_mark(text), .line = 1};
 
-    (void)cursor_accept(&cursor, "\xef\xbb\xbf");
     while (cursor.line < node->line && cursor.rest.size > 0) {
         (void)cursor_take_line(&cursor);
     }

@@ -83,13 +83,12 @@ static const char *host_fault(const char *host)
 /* Replaces a wildcard host in `address` with the host of the address `other`. */
 static void address_resolve_wildcard(char address[INVITATION_ADDRESS_SIZE], const char *other)
 {
-    const char *colon = strrchr(address, ':');
-    const char *host_end = strrchr(other, ':');
+    const struct rk_address_parts given = rk_address_split(other);
     char port[8];
 
-    if (colon != NULL && host_end != NULL && rk_address_is_wildcard(address)) {
-        (void)snprintf(port, sizeof(port), "%.6s", colon);
-        (void)snprintf(address, INVITATION_ADDRESS_SIZE, "%.*s%s", (int)(host_end - other), other,
+    if (*given.suffix != '\0' && rk_address_is_wildcard(address)) {
+        (void)snprintf(port, sizeof(port), "%.6s", rk_address_split(address).suffix);
+        (void)snprintf(address, INVITATION_ADDRESS_SIZE, "%.*s%s", (int)given.host.size, other,
                        port);
     }
 }

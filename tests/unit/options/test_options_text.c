@@ -77,15 +77,16 @@ START_TEST(peer_port_is_known_to_be_on_loopback)
 }
 END_TEST
 
-START_TEST(utf16_is_called_that)
+START_TEST(other_encodings_are_refused_outside_comments)
 {
     static const char with_mark[] = "\xff\xfen\0o\0d\0e\0";
     static const char without[] = "n\0o\0d\0e\0";
 
     ck_assert_int_eq(apply(with_mark, sizeof(with_mark) - 1), RK_INVALID);
-    ck_assert_says("f.conf:1: the file is UTF-16");
+    ck_assert_says("f.conf:1: the input is not UTF-8 text");
     ck_assert_int_eq(apply(without, sizeof(without) - 1), RK_INVALID);
-    ck_assert_says("UTF-16");
+    ck_assert_says("save it as UTF-8");
+    ck_assert_int_eq(apply("# caf\xe9\n", 7), RK_OK);
 }
 END_TEST
 
@@ -274,7 +275,7 @@ TEST_SUITE(options_text)
 {
     tcase_add_loop_test(tcase, file_is_read_as_any_editor_saves_it, 0, COUNT(files));
     tcase_add_test(tcase, peer_port_is_known_to_be_on_loopback);
-    tcase_add_test(tcase, utf16_is_called_that);
+    tcase_add_test(tcase, other_encodings_are_refused_outside_comments);
     tcase_add_test(tcase, line_is_counted_whatever_ends_it);
     tcase_add_loop_test(tcase, path_may_hold_what_begins_a_comment, 0, COUNT(path_cases));
     tcase_add_test(tcase, half_a_pair_of_quotes_is_refused);

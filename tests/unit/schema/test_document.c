@@ -143,11 +143,11 @@ static const struct {
     {DOCUMENT_YAML, "&a [*a]", "1:5  the alias refers to a node that contains it"},
     {DOCUMENT_YAML, "a:\n\tb: 1", "2:1  invalid YAML: unexpected character; indent with spaces"},
     {DOCUMENT_YAML, "a: [1\nb: 2", "2:2  invalid YAML: did not find expected ',' or ']'"},
-    {DOCUMENT_YAML, "a: 1\nb: \xff", "2:4  invalid YAML: invalid leading UTF-8"},
+    {DOCUMENT_YAML, "a: 1\nb: \xff", "2:4  the input is not UTF-8 text"},
     {DOCUMENT_YAML, "a:\xc2\xa0x\nb: 1",
      "2:2  invalid YAML: mapping values are not allowed in this context; the input contains a "
      "no-break space"},
-    {DOCUMENT_YAML, "\xff\xfex", "1:1  the input is UTF-16"},
+    {DOCUMENT_YAML, "\xff\xfex", "1:1  the input is not UTF-8 text"},
     {DOCUMENT_YAML, "a: 1\n\xef\xbb\xbfx: 2", "2:"},
 };
 

@@ -111,7 +111,7 @@ static const struct example {
     {JSON, 1, "[1/**/2]", NULL, "invalid JSON"},
     {JSON, 1, "", NULL, "invalid JSON"},
     {JSON, 2, "{}\n/*/\n", NULL, "no closing"},
-    {JSON, 1, "\xff\xfe{", NULL, "UTF-16"},
+    {JSON, 1, "\xff\xfe{", NULL, "not UTF-8 text"},
 #define YAML SETTINGS_YAML
     {YAML, 0, "---\n---\n[1, no]\n---\n# c\n", "[<1>|no]", ""},
     {YAML, 0, "a: &x\n- [? b, c?]\nd: # c\ne:\n  http://x", "{a=[[{b=<>}|c?]]|d=<>|e=http://x}",

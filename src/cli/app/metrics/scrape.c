@@ -5,6 +5,7 @@
 #include "base/min.h"
 #include "base/text/slice.h"
 #include "base/time_units.h"
+#include "base/utf8.h"
 #include "cli/app/metrics/coverage.h"
 
 #define SUM_MAX (UINT64_C(1) << 62)
@@ -387,15 +388,12 @@ static enum scrape_status family_choose(const struct family *families,
 enum scrape_status scrape_parse(const struct scrape_rules *rules, struct rk_bytes text,
                                 struct scrape *ret)
 {
-    const struct rk_bytes byte_order_mark = rk_bytes_of("\xef\xbb\xbf");
     struct family families[FAMILIES_MAX] = {0};
     struct gauge gauge = {0};
 
     *ret = (struct scrape){0};
     families_init(families, rules->requests.series.name);
-    if (rk_bytes_has_prefix(text, byte_order_mark)) {
-        text = series_text_skip(text, byte_order_mark.size);
-    }
+    text = rk_utf8_skip_mark(text);
     for (struct rk_bytes rest = text; rest.size > 0;) {
         const struct rk_bytes line = line_take(&rest);
         ret->line++;

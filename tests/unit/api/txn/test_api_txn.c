@@ -131,8 +131,7 @@ static const struct {
      "Failed to parse body: a second JSON value follows the first: were files joined? (line 2)"},
     {"[{\"KV\":{\"Verb\":\"delete\",\"Key\":\"a\"}},\n{\"KV\":{\"Verb\":\"delete\",\"Key\":"
      "\"\xf6\"}}]",
-     "Failed to parse body: operation 1: not UTF-8, but perhaps a code page such as Windows-1252: "
-     "save the text as UTF-8 (line 2)"},
+     "Failed to parse body: operation 1: the input is not UTF-8 text; save it as UTF-8 (line 2)"},
     {"[{\"KV\":{\"Verb\":\"get\",\"Key\":\"a\"},\"Node\":{\"Verb\":\"delete\"}}]",
      "Failed to parse body: operation 0: only KV, Node, Service and Check operations are "
      "supported"},

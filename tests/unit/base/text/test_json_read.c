@@ -103,9 +103,9 @@ static const struct {
     {"[\"\\ud83d\\u0041\"]", 1, 1, "half of a surrogate pair"},
     {"[\"\\ud83d\\uffff\"]", 1, 1, "half of a surrogate pair"},
     {"[\"\\ude00\\ud83d\"]", 1, 1, "half of a surrogate pair"},
-    {"\xff\xfe[", 1, 0, "UTF-16"},
-    {"\xfe\xff", 1, 0, "UTF-16"},
-    {"\x1f\x8b\x08", 1, 0, "gzip-compressed"},
+    {"\xff\xfe[", 1, 0, "save it as UTF-8"},
+    {"\xfe\xff", 1, 0, "save it as UTF-8"},
+    {"\x1f\x8b\x08", 1, 0, "not UTF-8 text"},
 };
 
 START_TEST(reason_names_what_is_there_and_its_line)
@@ -126,9 +126,9 @@ START_TEST(utf_16_without_a_mark_is_named)
     struct rk_json_value value;
 
     ck_assert_int_eq(rk_json_read((struct rk_bytes){little, 4}, &value, &fault), RK_INVALID);
-    ck_assert_ptr_nonnull(strstr(fault.reason, "UTF-16"));
+    ck_assert_ptr_nonnull(strstr(fault.reason, "save it as UTF-8"));
     ck_assert_int_eq(rk_json_read((struct rk_bytes){big, 4}, &value, &fault), RK_INVALID);
-    ck_assert_ptr_nonnull(strstr(fault.reason, "UTF-16"));
+    ck_assert_ptr_nonnull(strstr(fault.reason, "save it as UTF-8"));
 }
 END_TEST
 

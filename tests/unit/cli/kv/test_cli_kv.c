@@ -306,8 +306,8 @@ static const struct {
      "line 3, entry 2: JSON does not allow a trailing comma"},
     {"[\n{\"key\":\"a\"},\n{\"key\":\"gr\xf6\xdf"
      "e\"}]",
-     "line 3, entry 2: not UTF-8"},
-    {"\xff\xfe[", "line 1: the input is UTF-16: save it as UTF-8"},
+     "line 3, entry 2: the input is not UTF-8"},
+    {"\xff\xfe[", "line 1: the input is not UTF-8 text; save it as UTF-8"},
     {"{\"key\":\"a\"}", "line 1: not a JSON array of keys"},
     {"[\n\"a\"]", "line 2, entry 1: not an object with key, flags and value"},
     {"[{\"key\":\"a\"},\n{\"flags\":1}]", "line 2, entry 2: key is missing"},
