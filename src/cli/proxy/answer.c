@@ -8,7 +8,6 @@
 #include "base/text/parse.h"
 #include "base/text/slice.h"
 #include "cli/proxy/request.h"
-#include "cli/reply.h"
 
 enum {
     HEAD_SIZE_MAX = 64 << 10,
@@ -56,8 +55,10 @@ bool proxy_answer_add_header(struct proxy_answer *answer, struct rk_bytes line)
         const uint32_t name_size = (uint32_t)(colon - line.data);
         const struct rk_bytes value =
             text_trim((struct rk_bytes){colon + 1, line.size - name_size - 1});
-        rk_buf_printf(&answer->head, "%.*s%c%.*s%c", (int)name_size, (const char *)line.data, '\0',
-                      (int)value.size, (const char *)value.data, '\0');
+        rk_buf_append(&answer->head, line.data, strnlen((const char *)line.data, name_size));
+        rk_buf_append_byte(&answer->head, '\0');
+        rk_buf_append(&answer->head, value.data, strnlen((const char *)value.data, value.size));
+        rk_buf_append_byte(&answer->head, '\0');
     }
     return rk_buf_status(&answer->head) == RK_OK;
 }
@@ -122,10 +123,9 @@ enum error_code proxy_answer_code(const struct proxy_answer *answer)
 
 json_t *proxy_answer_json(const struct proxy_answer *answer)
 {
-    return answer->status != HTTP_STATUS_OK
-               ? NULL
-               : json_loadb((const char *)answer->body.data, answer->body.size,
-                            JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL, NULL);
+    return answer->status != HTTP_STATUS_OK ? NULL
+                                            : json_loadb((const char *)answer->body.data,
+                                                         answer->body.size, JSON_ALLOW_NUL, NULL);
 }
 
 int proxy_answer_line_size(const struct proxy_answer *answer)
@@ -166,17 +166,4 @@ void proxy_answer_render(struct proxy_answer *answer, struct http_response *resp
     if (response->stream == NULL && answer->body.size > 0) {
         http_response_share_body(response, &answer->body, &proxy_answer_retain(answer)->owner);
     }
-}
-
-const char *proxy_field(json_t *body, const char *name, const char *otherwise)
-{
-    const char *found = "";
-    const char *key = NULL;
-    json_t *value = NULL;
-
-    json_object_foreach(body, key, value)
-    {
-        found = strcasecmp(key, name) == 0 ? reply_text(body, key) : found;
-    }
-    return *found != '\0' ? found : otherwise;
 }

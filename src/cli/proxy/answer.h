@@ -41,8 +41,6 @@ int proxy_answer_line_size(const struct proxy_answer *answer);
 
 /* A missing field or object reads as 0. */
 uint64_t proxy_number(const json_t *object, const char *name);
-/* Reads a text of a request's body. As at a node, names have any case, and the last of several counts. */
-const char *proxy_field(json_t *body, const char *name, const char *otherwise);
 
 /* Fills in the status, the headers that *response does not have yet and, unless it has a stream, the body. */
 void proxy_answer_render(struct proxy_answer *answer, struct http_response *response);

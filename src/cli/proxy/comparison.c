@@ -267,13 +267,12 @@ static void maintenance_learn(struct proxy_store *store, const struct proxy_view
         if (strcmp(reply_text(check, "Type"), "maintenance") != 0) {
             continue;
         }
-        json_t *reason = proxy_encode(reply_text(check, "Notes"));
-        struct proxy_entry *entry =
-            proxy_maintenance_new(reply_text(check, "ServiceID"), json_string_value(reason),
-                                  reply_text(check, "Timeout"), now_ms);
+        char *reason = proxy_encode(reply_text(check, "Notes"));
+        struct proxy_entry *entry = proxy_maintenance_new(reply_text(check, "ServiceID"), reason,
+                                                          reply_text(check, "Timeout"), now_ms);
         const struct proxy_entry *instance = proxy_store_instance_of(store, entry);
         const struct proxy_entry *old = proxy_store_find(store, entry->kind, entry->id);
-        json_decref(reason);
+        rk_heap_free(reason);
         if (strcmp(entry->id, id) != 0 ||
             (*entry->instance != '\0' ? instance == NULL || instance->state != PROXY_REGISTERED
                                       : !learns_of_machine) ||

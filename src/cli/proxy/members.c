@@ -295,7 +295,7 @@ static void on_probe_done(void *context, CURLcode code)
     struct proxy_member *member = context;
     const struct proxy_answer *answer = member->probe.answer;
     const char *body = answer->body.size > 0 ? (const char *)answer->body.data : "";
-    json_t *status = json_loadb(body, answer->body.size, JSON_DECODE_INT_AS_REAL, NULL);
+    json_t *status = json_loadb(body, answer->body.size, 0, NULL);
 
     if (code != CURLE_OK) {
         member->probe.uses_ca_directory ^= code == CURLE_PEER_FAILED_VERIFICATION;

@@ -173,14 +173,14 @@ static struct proxy_entry *maintenance_read(const struct proxy_request *request,
                                             const char *instance)
 {
     json_t *query = proxy_request_parameters(request);
-    json_t *reason = proxy_encode(reply_text(query, "reason"));
-    struct proxy_entry *entry = proxy_maintenance_new(instance, json_string_value(reason),
-                                                      reply_text(query, "for"), rk_wall_ms());
+    char *reason = proxy_encode(reply_text(query, "reason"));
+    struct proxy_entry *entry =
+        proxy_maintenance_new(instance, reason, reply_text(query, "for"), rk_wall_ms());
 
     entry->is_kept = json_object_get(query, "keep") != NULL && *instance != '\0';
     entry->state =
         strspn(reply_text(query, "enable"), "1tT") > 0 ? PROXY_REGISTERED : PROXY_REMOVED;
-    json_decref(reason);
+    rk_heap_free(reason);
     json_decref(query);
     return entry;
 }

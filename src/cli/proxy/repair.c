@@ -4,10 +4,12 @@
 
 #include "base/clock.h"
 #include "base/net/http_status.h"
+#include "base/text/parse.h"
 #include "cli/proxy/reconcile.h"
 #include "cli/proxy/registrations.h"
 #include "cli/proxy/writes.h"
 #include "cli/service/port_wait.h"
+#include "cli/url.h"
 
 enum { ROUND_MS = 2000 };
 
@@ -144,29 +146,29 @@ static bool may_run(const struct proxy_entry *instance)
     return !instance->is_inherited || instance->port == 0 || port_wait_is_open(instance->port);
 }
 
-static json_t *target_of(const struct proxy_entry *entry, bool is_removal)
+/* Initializes `url`, into which the result may point. */
+static const char *target_of(const struct proxy_entry *entry, bool is_removal, struct rk_buf *url)
 {
-    const bool is_of_machine = *entry->instance == '\0';
-    char duration[40] = "";
-
-    if (!is_removal && *entry->target != '\0') {
-        return json_string(entry->target);
+    url_begin(url, "/v1/agent/", NULL);
+    if (is_removal) {
+        rk_buf_printf(url, "%s/deregister/",
+                      entry->kind == PROXY_KIND_INSTANCE ? "service" : "check");
+        rk_percent_encode(rk_bytes_of(entry->id), "", url);
+        return url_text(url);
     }
+    if (*entry->target != '\0') {
+        return entry->target;
+    }
+    rk_buf_append_text(url, *entry->instance == '\0' ? "maintenance" : "service/maintenance/");
+    rk_percent_encode(rk_bytes_of(entry->instance), "", url);
+    rk_buf_printf(url, "?enable=true&reason=%s", entry->reason); /* it is stored encoded */
     if (entry->until_ms != 0) {
-        (void)snprintf(duration, sizeof(duration), "&for=%" PRIu64 "ms",
-                       entry->until_ms + 1000 - rk_wall_ms());
+        rk_buf_printf(url, "&for=%" PRIu64 "ms", entry->until_ms + 1000 - rk_wall_ms());
     }
-    json_t *id = proxy_encode(is_removal ? entry->id : entry->instance);
-    json_t *target = is_removal
-                         ? json_sprintf("/v1/agent/%s/deregister/%s",
-                                        entry->kind == PROXY_KIND_INSTANCE ? "service" : "check",
-                                        json_string_value(id))
-                         : json_sprintf("/v1/agent/%s%s?enable=true&reason=%s%s%s",
-                                        is_of_machine ? "maintenance" : "service/maintenance/",
-                                        json_string_value(id), entry->reason, duration,
-                                        entry->is_kept ? "&keep" : "");
-    json_decref(id);
-    return target;
+    if (entry->is_kept) {
+        url_query(url, "keep");
+    }
+    return url_text(url);
 }
 
 static void entry_send(struct proxy_repair *repair, const struct proxy_entry *entry,
@@ -176,10 +178,11 @@ static void entry_send(struct proxy_repair *repair, const struct proxy_entry *en
     const bool is_removal = action == PROXY_DEREGISTER || action == PROXY_DEREGISTER_COPY;
     const bool is_instance = entry->kind == PROXY_KIND_INSTANCE;
     const struct proxy_entry *maintenance = proxy_store_maintenance_of(&proxy->store, entry->id);
-    json_t *target = target_of(entry, is_removal);
+    struct rk_buf url;
+    const char *target = target_of(entry, is_removal, &url);
     char *body = NULL;
     struct proxy_errand_plan plan = {
-        .target = target != NULL ? json_string_value(target) : "/",
+        .target = target != NULL ? target : "/",
         .token = proxy_reconcile_token(&proxy->store, entry),
         .body = is_removal ? "" : entry->body,
         .is_ordered = true,
@@ -203,7 +206,7 @@ static void entry_send(struct proxy_repair *repair, const struct proxy_entry *en
         plan.headers[1] = (struct http_field){PROXY_MAINTENANCE_HEADER, maintenance->reason};
     }
     proxy_errand_start(proxy, &repair->errand, &plan);
-    json_decref(target);
+    rk_buf_done(&url);
     free(body);
 }
 

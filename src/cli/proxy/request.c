@@ -136,15 +136,13 @@ json_t *proxy_request_parameters(const struct proxy_request *request)
     return parameters;
 }
 
-json_t *proxy_encode(const char *text)
+char *proxy_encode(const char *text)
 {
     struct rk_buf encoded;
 
     rk_buf_init(&encoded, UINT32_MAX);
     rk_percent_encode(rk_bytes_of(text), "", &encoded);
-    json_t *string = json_string(text_end(&encoded));
-    rk_buf_done(&encoded);
-    return string;
+    return text_end(&encoded);
 }
 
 /* --- reading a request --- */
@@ -384,7 +382,7 @@ bool proxy_is_hop_header(const char *name)
     };
 
     for (size_t i = 0; i < RK_COUNT_OF(names); i++) {
-        if (strcasecmp(name, names[i]) == 0) {
+        if ((*name | 0x20) == (*names[i] | 0x20) && strcasecmp(name, names[i]) == 0) {
             return true;
         }
     }

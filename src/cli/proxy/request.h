@@ -57,9 +57,10 @@ void proxy_request_done(struct proxy_request *request);
 
 bool proxy_request_has_path(const struct proxy_request *request, const char *path);
 
-/* These return new values: an object of the query parameters, and a percent-encoded string. */
+/* Returns a new object of the query parameters. */
 json_t *proxy_request_parameters(const struct proxy_request *request);
-json_t *proxy_encode(const char *text);
+/* Returns a percent-encoded copy, for rk_heap_free(). */
+char *proxy_encode(const char *text);
 
 /* Returns the static text of a 403 if the request must not be passed on, and otherwise NULL. */
 const char *proxy_request_refusal(const struct proxy_request *request,

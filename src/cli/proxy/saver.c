@@ -66,7 +66,7 @@ static void job_run(struct proxy_saver *saver, struct job *job)
         if (error != 0) {
             return;
         }
-        free(job->text);
+        rk_heap_free(job->text);
         *job = (struct job){.date_ms = job->date_ms};
     }
     if (job->date_ms != 0) {
@@ -88,7 +88,7 @@ static void *thread_main(void *context)
         }
         saver->is_writing = saver->next.text != NULL;
         if (saver->is_writing) {
-            free(job.text);
+            rk_heap_free(job.text);
             job.text = saver->next.text;
             job.size = saver->next.size;
         }
@@ -102,7 +102,7 @@ static void *thread_main(void *context)
         saver->is_writing = false;
     }
     (void)pthread_mutex_unlock(&saver->mutex);
-    free(job.text);
+    rk_heap_free(job.text);
     return NULL;
 }
 
@@ -141,7 +141,7 @@ void proxy_saver_free(struct proxy_saver *saver)
 static void job_set(struct proxy_saver *saver, char *data, size_t size, bool outdates)
 {
     (void)pthread_mutex_lock(&saver->mutex);
-    free(saver->next.text);
+    rk_heap_free(saver->next.text);
     saver->next.text = data;
     saver->next.size = size;
     saver->next.outdates |= outdates;
@@ -150,7 +150,9 @@ static void job_set(struct proxy_saver *saver, char *data, size_t size, bool out
 
 void proxy_saver_write(struct proxy_saver *saver, char *text, bool outdates)
 {
-    job_set(saver, text, text != NULL ? strlen(text) : 0, outdates);
+    job_set(saver, text != NULL ? rk_heap_text(text) : NULL, text != NULL ? strlen(text) : 0,
+            outdates);
+    free(text);
 }
 
 void proxy_saver_write_bytes(struct proxy_saver *saver, void *data, size_t size)

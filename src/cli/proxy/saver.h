@@ -14,7 +14,7 @@ void proxy_saver_free(struct proxy_saver *saver);
 
 /* Takes over `text`, which is from malloc(). If `outdates` is set, the old contents must not remain, even if the disk is full. */
 void proxy_saver_write(struct proxy_saver *saver, char *text, bool outdates);
-/* The same for binary data, which never outdates the old contents. */
+/* The same for binary data from rk_heap_alloc(), which never outdates the old contents. */
 void proxy_saver_write_bytes(struct proxy_saver *saver, void *data, size_t size);
 /* Sets the file's modification time, once the file has the latest contents. */
 void proxy_saver_date(struct proxy_saver *saver, uint64_t unix_ms);

@@ -1,41 +1,69 @@
 #include "cli/proxy/store_json.h"
 
-#include <strings.h>
-
 #include "base/heap.h"
+#include "base/text/json_read.h"
+#include "base/utf8.h"
 #include "cli/proxy/answer.h"
 #include "cli/reply.h"
 
 enum { PREFIX_SIZE = 2 }; /* of "s/" and "c/" */
 
+enum {
+    FIELD_ID,
+    FIELD_NAME,
+    FIELD_CHECK_ID,
+    FIELD_ADDRESS,
+    FIELD_SERVICE_ID,
+    FIELD_SERVICE_ID_SNAKE,
+    FIELD_PORT,
+    FIELDS_COUNT
+};
+
+/* Replaces *text, unless the field is missing, empty or no string. */
+static void text_take(char **text, const struct rk_json_value *field)
+{
+    struct rk_buf buf;
+
+    rk_buf_init(&buf, (size_t)field->text.size + 1);
+    if (rk_json_read_text(field, &buf) == RK_OK && buf.size > 0) {
+        rk_buf_append_byte(&buf, '\0');
+        proxy_text_set(text, (const char *)buf.data);
+    }
+    rk_buf_done(&buf);
+}
+
 struct proxy_entry *proxy_entry_of_registration(enum proxy_kind kind, const char *target,
                                                 struct rk_bytes body)
 {
-    const size_t mark = rk_bytes_has_prefix(body, rk_bytes_of("\xef\xbb\xbf")) ? 3 : 0;
-    char *text = rk_heap_zalloc(1, body.size + 1);
-    const char *name = NULL;
-    json_t *value = NULL;
+    static const char *const names[FIELDS_COUNT] = {"ID",        "Name",       "CheckID", "Address",
+                                                    "ServiceID", "service_id", "Port"};
+    struct rk_json_value fields[FIELDS_COUNT] = {};
+    struct rk_json_value json;
+    struct rk_json_fault fault;
+    char *id = rk_heap_text("");
+    uint64_t port = 0;
 
-    rk_bytes_copy(text, body);
-    json_t *json = json_loads(text + mark, JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL, NULL);
-    const char *id = proxy_field(json, "ID", proxy_field(json, "Name", ""));
-    struct proxy_entry *entry =
-        proxy_entry_new(kind, kind == PROXY_KIND_INSTANCE ? id : proxy_field(json, "CheckID", id));
-    proxy_text_set(&entry->target, target);
-    proxy_text_set(&entry->body, text + mark);
+    if (rk_json_read(body, &json, &fault) == RK_OK && json.kind == RK_JSON_OBJECT) {
+        rk_json_pick(&json, names, FIELDS_COUNT, fields);
+    }
+    text_take(&id, &fields[FIELD_NAME]);
+    text_take(&id, &fields[FIELD_ID]);
+    text_take(&id, &fields[kind == PROXY_KIND_INSTANCE ? FIELD_ID : FIELD_CHECK_ID]);
+    struct proxy_entry *entry = proxy_entry_new(kind, id);
+    rk_heap_free(id);
     if (kind == PROXY_KIND_INSTANCE) {
-        proxy_text_set(&entry->service, proxy_field(json, "Name", ""));
-        proxy_text_set(&entry->address, proxy_field(json, "Address", ""));
+        text_take(&entry->service, &fields[FIELD_NAME]);
+        text_take(&entry->address, &fields[FIELD_ADDRESS]);
     } else {
-        proxy_text_set(&entry->instance,
-                       proxy_field(json, "ServiceID", proxy_field(json, "service_id", "")));
+        proxy_text_set(&entry->instance, "");
+        text_take(&entry->instance, &fields[FIELD_SERVICE_ID_SNAKE]);
+        text_take(&entry->instance, &fields[FIELD_SERVICE_ID]);
     }
-    json_object_foreach(json, name, value)
-    {
-        entry->port =
-            strcasecmp(name, "Port") == 0 ? (uint16_t)reply_take_number(json, name) : entry->port;
-    }
-    json_decref(json);
+    entry->port = rk_json_read_u64(&fields[FIELD_PORT], &port) == RK_OK ? (uint16_t)port : 0;
+    proxy_text_set(&entry->target, target);
+    char *text = rk_heap_zalloc(1, (size_t)body.size + 1);
+    rk_bytes_copy(text, rk_utf8_skip_mark(body));
+    proxy_text_set(&entry->body, text);
     rk_heap_free(text);
     return entry;
 }
