@@ -16,10 +16,11 @@ enum { WATCHED_STEP = 64 };
 
 /* The epoll registration of a descriptor. */
 struct watched {
-    uint32_t events;    /* 0 if not registered */
-    bool is_connection; /* else it is internal to libcurl, which closes it itself */
-    ino_t inode;        /* of a connection */
-    bool is_idle;       /* kept open for reuse; libcurl is not polling it */
+    uint32_t events;     /* 0 if not registered */
+    bool is_connection;  /* else it is internal to libcurl, which closes it itself */
+    ino_t inode;         /* of a connection */
+    uint32_t timeout_ms; /* of a connection; 0 until it is set */
+    bool is_idle;        /* kept open for reuse; libcurl is not polling it */
 };
 
 void link_sockets_init(struct link_sockets *sockets)
@@ -135,9 +136,15 @@ void link_sockets_end_idle(const struct link_sockets *sockets)
     }
 }
 
-void link_sockets_set_timeout(curl_socket_t socket, uint32_t timeout_ms)
+void link_sockets_set_timeout(struct link_sockets *sockets, curl_socket_t socket,
+                              uint32_t timeout_ms)
 {
-    (void)setsockopt(socket, IPPROTO_TCP, TCP_USER_TIMEOUT, &timeout_ms, sizeof timeout_ms);
+    struct watched *watched = watched_at(sockets, socket);
+
+    if (watched->timeout_ms != timeout_ms) {
+        watched->timeout_ms = timeout_ms;
+        (void)setsockopt(socket, IPPROTO_TCP, TCP_USER_TIMEOUT, &timeout_ms, sizeof timeout_ms);
+    }
 }
 
 /* libcurl's own count includes the bytes in the socket's buffer, which can hold a whole request. */

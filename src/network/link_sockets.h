@@ -39,7 +39,8 @@ bool link_sockets_drop_idle(struct link_sockets *sockets, curl_socket_t socket);
 void link_sockets_end_idle(const struct link_sockets *sockets);
 
 /* Makes the kernel end the connection if the peer acknowledges neither data nor keepalives for `timeout_ms`. */
-void link_sockets_set_timeout(curl_socket_t socket, uint32_t timeout_ms);
+void link_sockets_set_timeout(struct link_sockets *sockets, curl_socket_t socket,
+                              uint32_t timeout_ms);
 
 /* Returns how many bytes the connection has delivered in both directions, or 0 if that is unknown.
  * *ret_is_sending says whether the peer has yet to acknowledge some bytes. */

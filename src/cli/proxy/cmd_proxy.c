@@ -110,7 +110,10 @@ static void loop_turn(struct loop *loop)
         signal_handle(loop);
     }
     /* Responses are read first, so that a delay of the proxy is not blamed on the members. */
-    proxy_fetcher_run(&proxy->fetcher);
+    now_ms = rk_monotonic_ms();
+    proxy_fetcher_run(&proxy->fetcher,
+                      watched[3].revents != 0 ||
+                          now_ms >= rk_min_u64(proxy->tick_ms, proxy->fetcher.deadline_ms));
     now_ms = rk_monotonic_ms();
     if (now_ms >= proxy->tick_ms) {
         proxy_members_tick(&proxy->members, now_ms);
@@ -130,6 +133,8 @@ static void loop_turn(struct loop *loop)
     if (loop->dns != NULL) {
         proxy_dns_turn(loop->dns, watched[5].revents != 0, now_ms);
     }
+    /* New requests are sent without another iteration. After a long one, their connections may have been closed. */
+    proxy_fetcher_run(&proxy->fetcher, rk_monotonic_ms() > now_ms + 1);
 }
 
 static uint32_t connections_max(void)

@@ -19,6 +19,8 @@ enum {
     LIFETIME_S_MAX = 3600, /* as in connections.h */
     KEEPALIVE_S = 3,
     UNACKNOWLEDGED_MS = 6000,
+    /* A new handle reads the certificate files, so their replacement takes effect after this time. */
+    HANDLE_REUSE_MS = 1000,
     UPLOAD_BYTES_PER_MS = 128,
 };
 
@@ -38,7 +40,7 @@ static int on_socket(CURL *easy, curl_socket_t socket, int what, void *context, 
     (void)unused;
     if (what != CURL_POLL_REMOVE && fetch != NULL && fetch->socket != socket) {
         fetch->socket = socket;
-        link_sockets_set_timeout(socket, UNACKNOWLEDGED_MS + fetch->upload_ms);
+        link_sockets_set_timeout(&fetcher->sockets, socket, UNACKNOWLEDGED_MS + fetch->upload_ms);
     }
     /* The set would take a paused connection for an idle one, and discard its data. */
     if (what == CURL_POLL_REMOVE && fetch != NULL && fetch->is_paused) {
@@ -70,17 +72,34 @@ void proxy_fetcher_init(struct proxy_fetcher *fetcher, const struct credentials 
     curl_multi_setopt(fetcher->multi, CURLMOPT_MAXCONNECTS, (long)CONNECTIONS_KEPT_MAX);
 }
 
+static void spares_clear(struct proxy_fetcher *fetcher)
+{
+    while (fetcher->spares_count > 0) {
+        curl_easy_cleanup(fetcher->spares[--fetcher->spares_count]);
+    }
+}
+
 void proxy_fetcher_done(struct proxy_fetcher *fetcher)
 {
+    spares_clear(fetcher);
     curl_multi_cleanup(fetcher->multi);
     link_sockets_done(&fetcher->sockets);
 }
 
-static void transfer_stop(struct proxy_fetcher *fetcher, struct proxy_fetch *fetch)
+static void transfer_stop(struct proxy_fetcher *fetcher, struct proxy_fetch *fetch,
+                          bool is_complete)
 {
     if (fetch->easy != NULL) {
         curl_multi_remove_handle(fetcher->multi, fetch->easy);
-        curl_easy_cleanup(fetch->easy);
+        if (is_complete && fetch->reusable_until_ms == fetcher->spares_until_ms &&
+            fetcher->spares_count < PROXY_SPARES_MAX) {
+            curl_easy_setopt(fetch->easy, CURLOPT_ERRORBUFFER,
+                             NULL); /* the fetch may be freed first */
+            curl_easy_setopt(fetch->easy, CURLOPT_PRIVATE, NULL);
+            fetcher->spares[fetcher->spares_count++] = fetch->easy;
+        } else {
+            curl_easy_cleanup(fetch->easy);
+        }
         curl_slist_free_all(fetch->headers);
         curl_slist_free_all(fetch->resolve);
         fetch->easy = NULL;
@@ -88,16 +107,19 @@ static void transfer_stop(struct proxy_fetcher *fetcher, struct proxy_fetch *fet
     }
 }
 
-void proxy_fetcher_run(struct proxy_fetcher *fetcher)
+void proxy_fetcher_run(struct proxy_fetcher *fetcher, bool reads_sockets)
 {
     struct epoll_event events[EVENTS_MAX];
-    const int count = epoll_wait(fetcher->sockets.epoll_fd, events, EVENTS_MAX, 0);
+    const int count =
+        reads_sockets ? epoll_wait(fetcher->sockets.epoll_fd, events, EVENTS_MAX, 0) : 0;
     int unused = 0;
 
     for (int i = 0; i < count; i++) {
         const curl_socket_t socket = (curl_socket_t)events[i].data.u64;
         if (!link_sockets_drop_idle(&fetcher->sockets, socket)) {
-            curl_multi_socket_action(fetcher->multi, socket, 0, &unused);
+            /* With 0, libcurl polls the socket itself. */
+            curl_multi_socket_action(fetcher->multi, socket,
+                                     events[i].events == EPOLLIN ? CURL_CSELECT_IN : 0, &unused);
         }
     }
     if (rk_monotonic_ms() >= fetcher->deadline_ms) {
@@ -108,7 +130,7 @@ void proxy_fetcher_run(struct proxy_fetcher *fetcher)
          done = curl_multi_info_read(fetcher->multi, &unused)) {
         struct proxy_fetch *fetch = fetch_of(done->easy_handle);
         const CURLcode code = done->data.result;
-        transfer_stop(fetcher, fetch);
+        transfer_stop(fetcher, fetch, code == CURLE_OK);
         if (code != CURLE_OK && fetch->is_sent) { /* the same fault may have hit the idle ones */
             link_sockets_end_idle(&fetcher->sockets);
         }
@@ -153,8 +175,9 @@ static size_t on_header(char *data, size_t size, size_t count, void *context)
     const struct rk_bytes line = {(const uint8_t *)data, (uint32_t)(size * count)};
     long status = 0;
 
-    curl_easy_getinfo(fetch->easy, CURLINFO_RESPONSE_CODE, &status);
-    if (text_trim(line).size == 0 && status >= HTTP_STATUS_OK) {
+    if (text_trim(line).size == 0 &&
+        curl_easy_getinfo(fetch->easy, CURLINFO_RESPONSE_CODE, &status) == CURLE_OK &&
+        status >= HTTP_STATUS_OK) {
         fetch->answer->status = (uint32_t)status;
         progress_report(fetch);
     }
@@ -188,17 +211,44 @@ static void connection_set(struct proxy_fetcher *fetcher, CURL *easy)
     curl_easy_setopt(easy, CURLOPT_OPENSOCKETDATA, &fetcher->sockets);
     curl_easy_setopt(easy, CURLOPT_CLOSESOCKETFUNCTION, link_sockets_close);
     curl_easy_setopt(easy, CURLOPT_CLOSESOCKETDATA, &fetcher->sockets);
-#if LIBCURL_VERSION_NUM >= 0x075700
     curl_easy_setopt(easy, CURLOPT_CA_CACHE_TIMEOUT, (long)IDLE_S_MAX);
-#endif
     /* libcurl reuses a connection only if these files have not changed. */
     (void)transfer_tls_set(easy, fetcher->credentials);
+}
+
+/* Setting up a handle costs more than relaying a small request, so handles are reused. */
+static CURL *handle_take(struct proxy_fetcher *fetcher, struct proxy_fetch *fetch)
+{
+    const uint64_t now_ms = rk_monotonic_ms();
+
+    if (now_ms >= fetcher->spares_until_ms) {
+        spares_clear(fetcher);
+        fetcher->spares_until_ms = now_ms + HANDLE_REUSE_MS;
+    }
+    fetch->reusable_until_ms = fetch->uses_ca_directory ? 0 : fetcher->spares_until_ms;
+    if (!fetch->uses_ca_directory && fetcher->spares_count > 0) {
+        return fetcher->spares[--fetcher->spares_count];
+    }
+    CURL *easy = curl_easy_init();
+    RK_ASSERT(easy != NULL);
+    connection_set(fetcher, easy);
+    if (!fetch->uses_ca_directory) { /* only then does libcurl keep the parsed CAs */
+        curl_easy_setopt(easy, CURLOPT_CAPATH, NULL);
+    }
+    curl_easy_setopt(easy, CURLOPT_PATH_AS_IS, 1L);
+    curl_easy_setopt(easy, CURLOPT_PREREQFUNCTION, on_send);
+    curl_easy_setopt(easy, CURLOPT_HEADERFUNCTION, on_header);
+    curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, on_body);
+    return easy;
 }
 
 /* HEAD becomes GET, because the server derives Content-Length from the body that it then omits. */
 static void method_set(CURL *easy, const struct http_request *http)
 {
-    if (http->method != HTTP_GET && http->method != HTTP_HEAD) {
+    curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, NULL);
+    curl_easy_setopt(easy, CURLOPT_POSTFIELDS, NULL);
+    curl_easy_setopt(easy, CURLOPT_HTTPGET, 1L);
+    if (http != NULL && http->method != HTTP_GET && http->method != HTTP_HEAD) {
         const void *body = http->body.size > 0 ? (const void *)http->body.data : "";
         curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, http->method_name);
         curl_easy_setopt(easy, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)http->body.size);
@@ -228,8 +278,7 @@ bool proxy_fetch_start(struct proxy_fetcher *fetcher, struct proxy_fetch *fetch,
     if (lookup_known(node, position, &fetch->resolve, fetch->error) != CURLE_OK) {
         return false;
     }
-    CURL *easy = fetch->easy = curl_easy_init();
-    RK_ASSERT(easy != NULL);
+    CURL *easy = fetch->easy = handle_take(fetcher, fetch);
     fetch->answer = proxy_answer_new();
     fetch->is_write = request != NULL && (request->is_write || request->own_key[0] != '\0');
     fetch->headers = curl_slist_append(request != NULL ? proxy_request_headers(request) : NULL,
@@ -241,20 +290,10 @@ bool proxy_fetch_start(struct proxy_fetcher *fetcher, struct proxy_fetch *fetch,
     rk_buf_printf(&url, "%s%s%c", node, target, '\0');
     curl_easy_setopt(easy, CURLOPT_URL, (const char *)url.data);
     rk_buf_done(&url);
-    connection_set(fetcher, easy);
-    if (!fetch->uses_ca_directory) { /* only then does libcurl keep the parsed CAs */
-        curl_easy_setopt(easy, CURLOPT_CAPATH, NULL);
-    }
-    if (request != NULL) {
-        method_set(easy, request->http);
-    }
+    method_set(easy, request != NULL ? request->http : NULL);
     curl_easy_setopt(easy, CURLOPT_FRESH_CONNECT, (long)fetch->needs_new_connection);
-    curl_easy_setopt(easy, CURLOPT_PATH_AS_IS, 1L);
     curl_easy_setopt(easy, CURLOPT_HTTPHEADER, fetch->headers);
     curl_easy_setopt(easy, CURLOPT_RESOLVE, fetch->resolve);
-    curl_easy_setopt(easy, CURLOPT_PREREQFUNCTION, on_send);
-    curl_easy_setopt(easy, CURLOPT_HEADERFUNCTION, on_header);
-    curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, on_body);
     owner_set(fetch);
     curl_multi_add_handle(fetcher->multi, easy);
     return true;
@@ -292,7 +331,7 @@ struct proxy_fetch *proxy_fetch_detach(struct proxy_fetch *fetch)
 
 void proxy_fetch_end(struct proxy_fetcher *fetcher, struct proxy_fetch *fetch)
 {
-    transfer_stop(fetcher, fetch);
+    transfer_stop(fetcher, fetch, false);
     proxy_answer_release(fetch->answer);
     fetch->answer = NULL;
 }

@@ -9,12 +9,18 @@
 #include "cli/proxy/request.h"
 #include "network/link_sockets.h"
 
+enum { PROXY_SPARES_MAX = 64 };
+
 struct proxy_fetcher {
     CURLM *multi;
     const struct credentials *credentials;
     /* Call proxy_fetcher_run() when sockets.epoll_fd is readable, and at the deadline. */
     struct link_sockets sockets;
     uint64_t deadline_ms;
+    /* Handles of finished requests, with their options still set. */
+    CURL *spares[PROXY_SPARES_MAX];
+    uint32_t spares_count;
+    uint64_t spares_until_ms;
 };
 
 /* One request to one member. Zero-initialize it, and set the first three fields. */
@@ -37,15 +43,17 @@ struct proxy_fetch {
 
     bool is_write;
     curl_socket_t socket;
-    uint64_t delivered_size; /* at the last proxy_fetch_has_progressed() */
-    CURL *easy;              /* NULL unless it is running */
+    uint64_t delivered_size;    /* at the last proxy_fetch_has_progressed() */
+    CURL *easy;                 /* NULL unless it is running */
+    uint64_t reusable_until_ms; /* of `easy` */
     struct curl_slist *headers;
     struct curl_slist *resolve;
 };
 
 void proxy_fetcher_init(struct proxy_fetcher *fetcher, const struct credentials *credentials);
 void proxy_fetcher_done(struct proxy_fetcher *fetcher); /* no fetch may be running */
-void proxy_fetcher_run(struct proxy_fetcher *fetcher);
+/* Without `reads_sockets`, it only starts requests and handles timeouts. */
+void proxy_fetcher_run(struct proxy_fetcher *fetcher, bool reads_sockets);
 
 /* Sends `request`, or a plain GET if that is NULL, to `target` at `node`. `position` is as in lookup.h. Returns false, with
  * fetch->error set, if the node's name has no known address. */

@@ -6,8 +6,10 @@ import functools
 import http.client
 import json
 import random
+import subprocess
 import sys
 import threading
+from pathlib import Path
 
 from harness.cases import cases_in, check, run_cases, same, setting
 from harness.cluster import Cluster
@@ -142,6 +144,20 @@ def test_lookups_outlast_the_cluster():
         first.start()
         register(proxy, "db", 3)
         same(len(json.loads(query.result().body)), 2)
+
+
+def test_a_replaced_ca_is_used_without_a_restart():
+    with proxied_cluster() as (cluster, first):
+        ca = Path(first.ca).with_name("replaced.pem")
+        other = subprocess.run(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=x",
+                                "-keyout", "/dev/null"], check=True, capture_output=True).stdout
+        ca.write_bytes(Path(first.ca).read_bytes())
+        with Proxy(RAFTKV, ca.parent, [cluster.nodes[0].client], ["--ca", str(ca)]) as proxy:
+            wait_for("the proxy", proxy.is_ready)
+            ca.write_bytes(other)
+            wait_for("distrust", lambda: not proxy.is_ready())
+            ca.write_bytes(Path(first.ca).read_bytes())
+            wait_for("trust", proxy.is_ready)
 
 
 def test_web_pages_are_judged_as_at_a_node():

@@ -50,7 +50,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
             self.wfile.write(text.encode())
             self.close_connection = "Content-Length" in headers
 
-    do_PUT = do_GET
+    do_PUT = do_DELETE = do_GET
 
     def log_message(self, *_):
         pass
@@ -395,6 +395,21 @@ def test_dry_run_only_checks_the_settings():
             ran = subprocess.run([RAFTKV, "--dry-run", "proxy", "--listen", node, *flags],
                                  capture_output=True, text=True, timeout=60)
             same((ran.returncode, text in ran.stderr), (status, True), ran.stderr)
+
+
+def test_a_request_inherits_nothing_from_the_one_before():
+    rng = random.Random(126)
+    with World(1) as world:
+        proxy = world.proxy()
+        for number in range(200):
+            method = rng.choice(["GET", "PUT", "DELETE"])
+            body = "x" * rng.choice([0, 5, 3000]) if method == "PUT" else ""
+            token = rng.choice([None, f"t{number}"])
+            headers = {"X-Consul-Token": token} if token else {}
+            answer = proxy.request(method, f"/v1/kv/{number}", body, headers=headers)
+            seen = world.seen[-1]
+            same((seen.method, seen.target, seen.body.decode(), answer.body.decode()),
+                 (method, f"/v1/kv/{number}", body, f"for {token}"))
 
 
 def test_mistakes_are_named():
