@@ -329,7 +329,7 @@ START_TEST(nul_byte_in_a_file_is_refused)
     const struct rk_bytes bytes = {.data = text, .size = sizeof(text) - 1};
 
     ck_assert_refused(options_apply_text("x.conf", bytes, &options, message, sizeof(message)),
-                      "x.conf:1", "not a line of text");
+                      "x.conf:1", "not UTF-8 text");
 }
 END_TEST
 
