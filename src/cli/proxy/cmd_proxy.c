@@ -133,8 +133,12 @@ static void loop_turn(struct loop *loop)
     if (loop->dns != NULL) {
         proxy_dns_turn(loop->dns, watched[5].revents != 0, now_ms);
     }
-    /* New requests are sent without another iteration. After a long one, their connections may have been closed. */
-    proxy_fetcher_run(&proxy->fetcher, rk_monotonic_ms() > now_ms + 1);
+    /* Reads are sent at once. Writes take another iteration, in which writes.c sees whether the server is quiet. */
+    if (TAILQ_EMPTY(&proxy->writes)) {
+        const bool was_long =
+            rk_monotonic_ms() > now_ms + 1; /* a kept connection may have been closed since */
+        proxy_fetcher_run(&proxy->fetcher, was_long);
+    }
 }
 
 static uint32_t connections_max(void)
