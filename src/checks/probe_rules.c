@@ -5,7 +5,6 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/net/origin.h"
-#include "base/text/parse.h"
 #include "checks/connector.h"
 
 enum { NAMES_KEPT_MS = 5000 };

@@ -77,9 +77,11 @@ const char *probe_url_set_endpoint(struct probe_url *url, const char *endpoint, 
                                    const char *path)
 {
     char text[2 * PROBE_ENDPOINT_SIZE];
+    const char *suffix = rk_address_split(endpoint).suffix;
+    uint64_t port = 0; /* probe_url_set() reports one that is out of range */
 
-    if (rk_address_split(endpoint).port < 0 || strpbrk(endpoint, "/?#@") != NULL ||
-        strlen(endpoint) >= PROBE_ENDPOINT_SIZE) {
+    if (*suffix == '\0' || rk_parse_u64(suffix + 1, &port) != RK_OK ||
+        strpbrk(endpoint, "/?#@") != NULL || strlen(endpoint) >= PROBE_ENDPOINT_SIZE) {
         return "the address must be HOST:PORT";
     }
     (void)snprintf(text, sizeof text, "%s://%s%s", is_tls ? "https" : "http", endpoint, path);
