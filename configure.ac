@@ -39,9 +39,9 @@ PKG_CHECK_MODULES([JANSSON], [jansson >= 2.13])
 PKG_CHECK_MODULES([YAML], [yaml-0.1 >= 0.2.5])
 dnl libunistring has no pkg-config module. GnuTLS already loads it into every program.
 AC_SEARCH_LIBS([uc_property_byname], [unistring], [], [AC_MSG_ERROR([libunistring is required])])
-dnl src/base calls these, for base64 and CRC-32C.
-PKG_CHECK_MODULES([BASE], [nettle >= 3.7 libisal >= 2.30])
-LIBS="$LIBS $BASE_LIBS"
+dnl src/base calls it for CRC-32C.
+PKG_CHECK_MODULES([ISAL], [libisal >= 2.30])
+LIBS="$LIBS $ISAL_LIBS"
 PKG_CHECK_MODULES([ZLIB], [zlib >= 1.2.11])
 dnl Version 6 renamed the module. Only raftkv links this library, to read Consul's snapshots.
 PKG_CHECK_MODULES([MSGPACK], [msgpack-c], [], [PKG_CHECK_MODULES([MSGPACK], [msgpack >= 3.1])])

@@ -9,7 +9,7 @@ RUN apt-get update \
     && apt-get install -y --no-install-recommends \
         autoconf automake make gcc libc6-dev pkg-config ca-certificates \
         libsqlite3-dev libmicrohttpd-dev libcurl4-openssl-dev libjansson-dev libgnutls28-dev zlib1g-dev \
-        libisal-dev libldns-dev libmsgpack-dev libunistring-dev libyaml-dev nettle-dev \
+        libisal-dev libldns-dev libmsgpack-dev libunistring-dev libyaml-dev \
     && rm -rf /var/lib/apt/lists/*
 WORKDIR /source
 COPY . .

@@ -14,7 +14,7 @@ set -eu
 
 build='autoconf automake make gcc libc6-dev pkgconf libsqlite3-dev libmicrohttpd-dev
     libcurl4-openssl-dev libgnutls28-dev libisal-dev libjansson-dev libldns-dev libmsgpack-dev libunistring-dev
-    libyaml-dev nettle-dev zlib1g-dev check curl jq'
+    libyaml-dev zlib1g-dev check curl jq'
 test='openssl python3 python3-yaml python3-dnspython bind9-dnsutils iproute2 procps ca-certificates json-schema-test-suite'
 check="$test universal-ctags mandoc shellcheck binutils patch python3-consul e2fsprogs git"
 # scripts/check-format needs clang-format 14, which later releases do not have.

@@ -105,7 +105,7 @@ arm64_tools_are_installed() {
     inside builder "${APT[@]}" update
     inside builder "${APT[@]}" install autoconf automake make gcc-aarch64-linux-gnu libc6-dev-arm64-cross qemu-user \
         python3 openssl ca-certificates json-schema-test-suite {pkgconf,check,zlib1g-dev}:arm64 \
-        lib{sqlite3,microhttpd,curl4-openssl,gnutls28,isal,jansson,ldns,msgpack,unistring,yaml}-dev:arm64 nettle-dev:arm64
+        lib{sqlite3,microhttpd,curl4-openssl,gnutls28,isal,jansson,ldns,msgpack,unistring,yaml}-dev:arm64
 }
 
 arm64_unit_tests_pass() {
