@@ -291,29 +291,98 @@ struct rk_bytes acl_query_name(struct rk_bytes name, uint8_t *room)
 
 static bool is_before(struct rk_bytes name, struct omap_cut cut)
 {
-    return rk_bytes_compare(name, cut.key) < 0 ||
-           (cut.side == OMAP_AFTER_PREFIX && rk_bytes_has_prefix(name, cut.key));
+    if (cut.side == OMAP_AFTER_PREFIX && rk_bytes_has_prefix(name, cut.key)) {
+        return true;
+    }
+    const int order = rk_bytes_compare(name, cut.key);
+    return order < 0 || (order == 0 && cut.side == OMAP_AFTER);
 }
 
-/* The range ends with the key's longest prefix rule or at the next rule, whichever comes first. */
-struct omap_cut acl_key_range_end(const struct acl_rights *rights, struct rk_bytes key)
+static struct omap_cut earlier_of(struct omap_cut a, struct omap_cut b)
 {
-    const struct acl_rule over = best_match(rights, ACL_KEY, key, true);
-    struct omap_cut cut = {.key = over.name, .side = OMAP_AFTER_PREFIX};
-    struct acl_rule next;
+    const int order = rk_bytes_compare(a.key, b.key);
 
-    if (grants(rights, over, ACL_READ) != acl_allows(rights, ACL_KEY, key, ACL_READ)) {
-        return (struct omap_cut){.key = key, .side = OMAP_AFTER};
+    if (order == 0) {
+        return a.side < b.side ? a : b;
     }
-    for (uint32_t i = 0; i < 2 * sets_count(rights); i++) {
-        const struct acl_rule here = {.resource = ACL_KEY, .is_prefix = i % 2 != 0, .name = key};
-        const struct rk_bytes rules = set_at(rights, i / 2);
-        if (like_at(rules, acl_rules_rank(rules, &here), &here, &next) &&
-            is_before(next.name, cut)) {
-            cut = (struct omap_cut){.key = next.name, .side = OMAP_BEFORE};
+    return (order < 0 ? !is_before(b.key, a) : is_before(a.key, b)) ? a : b;
+}
+
+/* The range ends with the key's rule or at the next rule, whichever comes first. */
+static struct acl_key_range range_in(struct rk_bytes rules, struct rk_bytes key)
+{
+    struct acl_rule wanted = {.resource = ACL_KEY, .name = key};
+    struct acl_rule rule;
+
+    if (acl_rules_match(rules, wanted, &rule)) {
+        return (struct acl_key_range){rule, {.key = rule.name, .side = OMAP_AFTER}};
+    }
+    wanted.is_prefix = true;
+    if (!acl_rules_match(rules, wanted, &rule)) {
+        rule = (struct acl_rule){.resource = ACL_KEY, .is_prefix = true};
+    }
+    struct acl_key_range range = {rule, {.key = rule.name, .side = OMAP_AFTER_PREFIX}};
+    for (int i = 0; i < 2; i++) {
+        wanted.is_prefix = i != 0;
+        if (like_at(rules, acl_rules_rank(rules, &wanted), &wanted, &rule) &&
+            is_before(rule.name, range.end)) {
+            range.end = (struct omap_cut){.key = rule.name, .side = OMAP_BEFORE};
         }
     }
-    return cut;
+    return range;
+}
+
+static const struct acl_key_range *range_at(struct acl_key_walk *walk, uint32_t place,
+                                            struct rk_bytes key)
+{
+    const struct acl_rights *rights = walk->rights;
+    struct acl_key_range *range = &walk->ranges[place];
+
+    if (walk->has_begun && is_before(key, range->end)) {
+        return range;
+    }
+    if (place == 0) {
+        *range = range_in(rights->secrets, key);
+    } else if (place >= rights->count) {
+        *range = range_in(
+            rights->count > 0 ? rights->rules[place - rights->count] : rk_bytes_of(NULL), key);
+    } else {
+        const struct acl_key_range *a = range_at(walk, 2 * place, key);
+        const struct acl_key_range *b = range_at(walk, 2 * place + 1, key);
+        const bool a_wins = a->rule.is_prefix == b->rule.is_prefix
+                                ? acl_rule_overrides(&a->rule, &b->rule)
+                                : b->rule.is_prefix;
+        *range = (struct acl_key_range){a_wins ? a->rule : b->rule, earlier_of(a->end, b->end)};
+    }
+    return range;
+}
+
+void acl_key_walk_begin(struct acl_key_walk *walk, const struct acl_rights *rights)
+{
+    walk->rights = rights;
+    walk->has_begun = false;
+}
+
+bool acl_key_walk_to(struct acl_key_walk *walk, struct rk_bytes key)
+{
+    if (!walk->has_begun || !is_before(key, walk->end)) {
+        const struct acl_key_range *secret = range_at(walk, 0, key);
+        const struct acl_key_range *own = range_at(walk, 1, key);
+        const bool is_secret = secret->rule.name.size > own->rule.name.size;
+        walk->is_readable = grants(walk->rights, is_secret ? secret->rule : own->rule, ACL_READ);
+        walk->end = earlier_of(own->end, secret->end);
+        walk->has_begun = true;
+    }
+    return walk->is_readable;
+}
+
+struct omap_cut acl_key_range_end(const struct acl_rights *rights, struct rk_bytes key)
+{
+    struct acl_key_walk walk;
+
+    acl_key_walk_begin(&walk, rights);
+    (void)acl_key_walk_to(&walk, key);
+    return walk.end;
 }
 
 struct acl_rights acl_rights_without_secrets(const struct acl_rights *rights)

@@ -81,8 +81,23 @@ bool acl_app_identity_next(const struct acl_rights *rights, struct acl_app_curso
  * storage. */
 struct rk_bytes acl_query_name(struct rk_bytes name, uint8_t *room);
 
-/* Returns the end of a range after `key` in which all keys have the same visibility as `key`. This lets a
- * listing skip hidden keys in one step per rule. The result borrows from the rules or the key. */
+/* Evaluates ACL_READ for keys in ascending order. A key costs one comparison while the same rules apply, and after that
+ * only the rule sets whose range has ended are searched again. */
+struct acl_key_walk {
+    const struct acl_rights *rights; /* borrowed; must not change during the walk */
+    bool has_begun;
+    bool is_readable;
+    struct omap_cut end; /* the keys from the last one up to here are equally readable */
+    /* A tournament tree with its root at 1 and a leaf for each rule set. The secret prefixes are at 0. */
+    struct acl_key_range {
+        struct acl_rule rule;
+        struct omap_cut end;
+    } ranges[2 * ACL_RULE_SETS_MAX];
+};
+void acl_key_walk_begin(struct acl_key_walk *walk, const struct acl_rights *rights);
+/* Returns whether the key is readable. It must not sort before the previous key. */
+bool acl_key_walk_to(struct acl_key_walk *walk, struct rk_bytes key);
+/* Returns the `end` of a walk to this one key. It borrows from the rules. */
 struct omap_cut acl_key_range_end(const struct acl_rights *rights, struct rk_bytes key);
 
 /* Consul clients match this text in a 403 response. */

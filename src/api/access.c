@@ -383,8 +383,16 @@ bool access_shows_below(const struct api_access *access, struct rk_bytes prefix)
 bool access_next_key(const struct api_access *access, struct sm_kv_cursor *cursor,
                      struct sm_kv_entry *ret)
 {
-    return access == NULL ? sm_kv_cursor_next(cursor, ret)
-                          : sm_authorize_next_key(&access->token.rights, cursor, ret);
+    struct acl_key_walk walk;
+
+    if (!sm_kv_cursor_next(cursor, ret)) {
+        return false;
+    }
+    if (access_shows(access, ACL_KEY, ret->key)) { /* cheaper than the first step of a walk */
+        return true;
+    }
+    acl_key_walk_begin(&walk, &access->token.rights);
+    return sm_authorize_next_key(&walk, cursor, ret);
 }
 
 static bool shows_all(const struct api_access *access, enum acl_resource resource,

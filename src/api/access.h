@@ -75,7 +75,8 @@ bool access_masks_check(const struct api_access *access, const struct registry_r
                         const struct registry_item *check);
 /* Returns true if some key with the prefix could be visible to the caller. */
 bool access_shows_below(const struct api_access *access, struct rk_bytes prefix);
-/* Like sm_kv_cursor_next(), but skips keys that the caller may not read. */
+/* Like sm_kv_cursor_next(), but skips keys that the caller may not read. For many keys, keep an acl_key_walk and call
+ * sm_authorize_next_key(), which need not search every policy for each key. */
 bool access_next_key(const struct api_access *access, struct sm_kv_cursor *cursor,
                      struct sm_kv_entry *ret);
 

@@ -10,6 +10,7 @@
 #include "base/limits.h"
 #include "base/text/parse.h"
 #include "base/utf8.h"
+#include "statemachine/access/authorize.h"
 #include "statemachine/versions/versions.h"
 
 enum { SKIPS_PER_SLICE = 2048 };
@@ -19,6 +20,7 @@ struct kv_list {
     struct http_stream stream; /* first: the stream is the list */
     struct sm_root root;
     struct api_access *access;
+    struct acl_key_walk walk;   /* unused without `access` */
     struct sm_kv_cursor cursor; /* borrows root, prefix and jump_to */
     raft_index at;              /* not 0: `past` is used instead of `cursor` */
     struct sm_versions_cursor past;
@@ -111,10 +113,10 @@ static void group_skip(struct kv_list *list, struct rk_bytes group)
     seek(list);
 }
 
-/* Jumps over the keys that the same rule hides as `key`. */
-static void hidden_skip(struct kv_list *list, struct rk_bytes key)
+/* Jumps over the keys that the same rule hides as the last one. */
+static void hidden_skip(struct kv_list *list)
 {
-    const struct omap_cut end = acl_key_range_end(&list->access->token.rights, key);
+    const struct omap_cut end = list->walk.end;
 
     if (end.side == OMAP_AFTER_PREFIX) {
         group_skip(list, end.key);
@@ -127,15 +129,16 @@ static void hidden_skip(struct kv_list *list, struct rk_bytes key)
 static bool entry_next(struct kv_list *list, struct sm_kv_entry *entry)
 {
     if (list->at == 0) {
-        return access_next_key(list->access, &list->cursor, entry);
+        return list->access == NULL ? sm_kv_cursor_next(&list->cursor, entry)
+                                    : sm_authorize_next_key(&list->walk, &list->cursor, entry);
     }
     while (!list->is_at_end && list->skips_left > 0) {
         const enum sm_versions_step step = sm_versions_cursor_next(&list->past, entry);
         if (step == SM_VERSIONS_END) {
             break;
         }
-        if (!access_shows(list->access, ACL_KEY, entry->key)) {
-            hidden_skip(list, entry->key);
+        if (list->access != NULL && !acl_key_walk_to(&list->walk, entry->key)) {
+            hidden_skip(list);
         } else if (step == SM_VERSIONS_FOUND) {
             return true;
         }
@@ -253,6 +256,7 @@ static struct kv_list *list_new(const struct api_call *call, const struct sm_roo
     list->stream = (struct http_stream){.read = list_read, .close = list_close};
     list->root = *root;
     list->access = call->access;
+    acl_key_walk_begin(&list->walk, call->access != NULL ? &call->access->token.rights : NULL);
     list->keys_only = call->parameters.keys;
     list->is_object = call->parameters.object;
     buf_copy(&list->prefix, request_key(call));

@@ -14,6 +14,7 @@
 #include "base/assert.h"
 #include "base/heap.h"
 #include "base/text/parse.h"
+#include "statemachine/access/authorize.h"
 #include "statemachine/command.h"
 #include "statemachine/queue.h"
 
@@ -334,11 +335,14 @@ static enum api_events_status list(struct api_events *events, const struct sm_ro
 {
     struct sm_kv_cursor cursor;
     struct sm_kv_entry entry;
+    struct acl_key_walk walk;
 
+    acl_key_walk_begin(&walk, events->access != NULL ? &events->access->token.rights : NULL);
     sm_kv_cursor_init(&cursor, root, rk_buf_bytes(&events->prefix));
     sm_kv_cursor_seek(&cursor, rk_buf_bytes(&events->listed));
     while (chunk->size < API_EVENTS_SLICE_SIZE) {
-        if (!access_next_key(events->access, &cursor, &entry)) {
+        if (events->access == NULL ? !sm_kv_cursor_next(&cursor, &entry)
+                                   : !sm_authorize_next_key(&walk, &cursor, &entry)) {
             events->phase = PHASE_FOLLOW;
             render_mark("listed", events->place.index, events->place.index, chunk);
             return API_EVENTS_MORE;

@@ -126,17 +126,16 @@ void sm_authorize_result(const struct acl_rights *rights, struct sm_result *resu
     }
 }
 
-bool sm_authorize_next_key(const struct acl_rights *rights, struct sm_kv_cursor *cursor,
+bool sm_authorize_next_key(struct acl_key_walk *walk, struct sm_kv_cursor *cursor,
                            struct sm_kv_entry *ret)
 {
     struct omap_entry next;
 
     while (sm_kv_cursor_next(cursor, ret)) {
-        if (acl_allows(rights, ACL_KEY, ret->key, ACL_READ)) {
+        if (acl_key_walk_to(walk, ret->key)) {
             return true;
         }
-        const struct omap_item *item =
-            omap_first_after(cursor->root->kv, acl_key_range_end(rights, ret->key)).item;
+        const struct omap_item *item = omap_first_after(cursor->root->kv, walk->end).item;
         if (item == NULL) {
             break;
         }

@@ -47,7 +47,7 @@ bool sm_authorize_unknown(const struct sm_authorizer *auth, enum acl_resource re
  * of the stored result of an idempotent write. */
 void sm_authorize_result(const struct acl_rights *rights, struct sm_result *result);
 /* Like sm_kv_cursor_next(), but skips the keys that the token may not read. */
-bool sm_authorize_next_key(const struct acl_rights *rights, struct sm_kv_cursor *cursor,
+bool sm_authorize_next_key(struct acl_key_walk *walk, struct sm_kv_cursor *cursor,
                            struct sm_kv_entry *ret);
 
 /* authorize_registry.c: the rules for catalog nodes, service instances and checks. */
