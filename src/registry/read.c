@@ -3,6 +3,7 @@
 #include "acl/secret_prefixes.h"
 #include "acl/store.h"
 #include "base/assert.h"
+#include "base/min.h"
 #include "registry/internal.h"
 #include "registry/kept.h"
 #include "registry/quota_row.h"
@@ -381,6 +382,33 @@ raft_index registry_service_index(const struct registry_root *root, struct rk_by
     return entry.modify_index;
 }
 
+struct omap_total registry_node_total(const struct registry_root *root, struct rk_bytes node,
+                                      bool with_checks)
+{
+    static const enum registry_kind kinds[] = {REGISTRY_NODE, REGISTRY_SERVICE, REGISTRY_CHECK};
+    struct omap_total total = {.count = 0};
+    struct registry_key key;
+
+    for (uint32_t i = 0; i < (with_checks ? 3 : 2); i++) {
+        registry_key_of(&key, kinds[i], node, rk_bytes_of(NULL));
+        const struct omap_cut low = {.key = registry_key_bytes(&key), .side = OMAP_BEFORE};
+        const struct omap_cut high = {
+            .key = low.key, .side = kinds[i] == REGISTRY_NODE ? OMAP_AFTER : OMAP_AFTER_PREFIX};
+        const struct omap_total part = omap_range_total(root->rows, low, high);
+        total.count += part.count;
+        /* The rows' own digests also change with their stamps (life.h), which no response shows. */
+        total.digest = omap_entry_hash(&(struct omap_entry){
+            .flags = total.digest, .create_index = part.count, .modify_index = part.index_max});
+        total.index_max = rk_max_u64(total.index_max,
+                                     rk_max_u64(part.index_max, gone_index(root, *low.key.data)));
+    }
+    if (with_checks) { /* finding the node's own services among those in maintenance would cost a lookup for each */
+        registry_key_begin(&key, REGISTRY_ROW_MAINTENANCE);
+        total.digest += omap_prefix_total(root->rows, registry_key_bytes(&key)).digest;
+    }
+    return total;
+}
+
 static uint64_t rows_count(const struct registry_root *root, uint8_t row)
 {
     return omap_prefix_total(root->rows, (struct rk_bytes){.data = &row, .size = 1}).count;
@@ -395,13 +423,24 @@ struct registry_counts registry_counts(const struct registry_root *root)
     };
 }
 
-enum registry_change registry_change_of(const struct omap_entry *row, struct rk_bytes *ret_service)
+enum registry_change registry_change_of(const struct omap_entry *row, struct rk_bytes *ret_name)
 {
+    struct rk_bytes rest = {.data = row->key.data + 1, .size = row->key.size - 1};
+    enum registry_kind kind = REGISTRY_NODE;
+
     if (*row->key.data == REGISTRY_ROW_INDEX) {
-        *ret_service = (struct rk_bytes){.data = row->key.data + 1, .size = row->key.size - 1};
+        *ret_name = rest;
         return REGISTRY_ONE_SERVICE;
     }
-    return *row->key.data == REGISTRY_ROW_GONE && row->key.data[1] == REGISTRY_ROW_INDEX
-               ? REGISTRY_SERVICE_WENT
-               : REGISTRY_NO_SERVICE;
+    if (kind_of(*row->key.data, &kind)) {
+        *ret_name = registry_key_take(&rest);
+        return REGISTRY_ONE_NODE;
+    }
+    if (*row->key.data != REGISTRY_ROW_GONE) {
+        return REGISTRY_NO_SERVICE;
+    }
+    if (kind_of(*rest.data, &kind)) {
+        return REGISTRY_ANY_NODE;
+    }
+    return *rest.data == REGISTRY_ROW_INDEX ? REGISTRY_SERVICE_WENT : REGISTRY_NO_SERVICE;
 }

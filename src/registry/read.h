@@ -84,6 +84,11 @@ raft_index registry_check_removal_index(const struct registry_root *root);
 raft_index registry_service_index(const struct registry_root *root, struct rk_bytes service,
                                   bool *ret_is_absent);
 
+/* Returns the totals, without the size, of a node's row, its instances and, optionally, all checks that are listed for it.
+ * index_max also covers removals from other nodes, but the digest does not. The name must be valid. */
+struct omap_total registry_node_total(const struct registry_root *root, struct rk_bytes node,
+                                      bool with_checks);
+
 struct registry_counts {
     uint64_t nodes;
     uint64_t services; /* distinct service names */
@@ -94,12 +99,14 @@ struct registry_counts registry_counts(const struct registry_root *root);
 /* Decodes a node, instance or check row. Returns false for other or invalid rows. */
 bool registry_item_read(const struct omap_entry *row, struct registry_item *ret);
 
-/* The effect of a changed row on service listings. */
+/* The effect of a changed row on the listings of services and nodes. */
 enum registry_change {
     REGISTRY_NO_SERVICE,
-    REGISTRY_ONE_SERVICE,  /* the service *ret_service changed */
+    REGISTRY_ONE_SERVICE,  /* the service *ret_name changed */
     REGISTRY_SERVICE_WENT, /* some service was removed */
+    REGISTRY_ONE_NODE,     /* the node *ret_name, or an instance or check on it, was stored */
+    REGISTRY_ANY_NODE,     /* such an item was removed, or the maintenance of a service changed */
 };
-enum registry_change registry_change_of(const struct omap_entry *row, struct rk_bytes *ret_service);
+enum registry_change registry_change_of(const struct omap_entry *row, struct rk_bytes *ret_name);
 
 #endif

@@ -182,6 +182,27 @@ raft_index sm_catalog_index(const struct sm_root *root)
     return greater(sm_nodes_index(root), registry_index(&root->registry, REGISTRY_SERVICE));
 }
 
+struct sm_topic_state sm_node_state(const struct sm_root *root, const struct sm_topic *topic)
+{
+    const bool with_checks = topic->kind == SM_TOPIC_NODE_HEALTH;
+    const struct omap_entry members = indexes(root);
+    struct sm_node member = {.modify_index = 0};
+    struct omap_total total = {.count = 0};
+
+    if (registry_name_is_legal(topic->key)) {
+        total = registry_node_total(&root->registry, topic->key, with_checks);
+    }
+    if (!sm_node_get(root, topic->key, &member) && total.count == 0) {
+        return (struct sm_topic_state){.index = UINT64_MAX};
+    }
+    const raft_index of_members = greater(members.flags, with_checks ? members.lock_index : 0);
+    return (struct sm_topic_state){
+        .index = at_least_1(greater(total.index_max, of_members)),
+        .digest =
+            total.digest + member.modify_index + (with_checks ? member.check_modify_index : 0),
+    };
+}
+
 raft_index sm_service_index(const struct sm_root *root, struct rk_bytes service,
                             bool *ret_is_absent)
 {

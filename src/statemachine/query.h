@@ -157,6 +157,8 @@ enum sm_topic_kind {
     SM_TOPIC_APP, /* one app's existence, definition, merge status and versions, but not its reports */
     SM_TOPIC_APPS, /* all apps with their inputs and reports, and all instances and checks */
     SM_TOPIC_ACQUIRED, /* a session acquires a lock; the topic's key is the session's ID and then the key */
+    SM_TOPIC_NODE,        /* one node with its instances; see sm_node_state() */
+    SM_TOPIC_NODE_HEALTH, /* the same with its checks */
     SM_TOPIC_KINDS_COUNT
 };
 struct acl_rights;
@@ -166,7 +168,7 @@ struct sm_topic_instance {
 };
 struct sm_topic {
     enum sm_topic_kind kind;
-    struct rk_bytes key; /* borrowed: a key, prefix, service or app; empty for a table */
+    struct rk_bytes key; /* borrowed: a key, a prefix or a name; empty for a table */
     const struct acl_rights
         *reader; /* borrowed; if set, a prefix or lookup covers only readable items */
     /* Borrowed. If set, SM_TOPIC_APP also covers the version that is assigned to this instance. */
@@ -178,6 +180,7 @@ struct sm_topic {
 struct sm_topic_state {
     raft_index index;
     bool is_absent;
+    uint64_t digest; /* of the data, if the index can rise without a change to it; otherwise 0 */
 };
 struct sm_topic_state sm_topic_state(const struct sm_root *root, const struct sm_topic *topic);
 
@@ -245,6 +248,10 @@ raft_index sm_catalog_index(const struct sm_root *root);
 /* X-Consul-Index of a service's instances, nodes and checks. Sets *ret_is_absent if it has no instances. */
 raft_index sm_service_index(const struct sm_root *root, struct rk_bytes service,
                             bool *ret_is_absent);
+/* The state of SM_TOPIC_NODE or SM_TOPIC_NODE_HEALTH. Removals are recorded only for whole tables, so any of them
+ * raises the index. If no node has exactly this name, the index is UINT64_MAX, which ends every wait: the name may
+ * then stand for another node. */
+struct sm_topic_state sm_node_state(const struct sm_root *root, const struct sm_topic *topic);
 
 /* --- the event buffer --- */
 

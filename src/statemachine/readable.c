@@ -1,74 +1,73 @@
 #include "statemachine/readable.h"
 
 #include "base/min.h"
-#include "registry/record.h"
 #include "statemachine/tombstones.h"
 
-static raft_index index_of_items(const struct omap_node *map, const struct acl_rights *rights,
-                                 struct rk_bytes prefix)
+/* A recursive deletion has its only tombstone at the deleted prefix, which may be hidden from the token although keys
+ * below it are not. Such a prefix reaches beyond its hidden range, so the range's end has that prefix. */
+static void deletions_across(struct sm_readable_search *search, const struct omap_node *tombstones,
+                             struct rk_bytes name)
 {
-    const struct omap_cut end = {.key = prefix, .side = OMAP_AFTER_PREFIX};
-    struct omap_cut cut = {.key = prefix, .side = OMAP_BEFORE};
-    raft_index index = 0;
-    struct omap_entry first;
-
-    for (const struct omap_item *item = omap_first_after(map, cut).item; item != NULL;
-         item = omap_first_after(map, cut).item) {
-        omap_item_read(item, &first);
-        if (!rk_bytes_has_prefix(first.key, prefix)) {
-            break;
+    for (;;) {
+        const struct omap_entry deletion = sm_tombstones_above(tombstones, name);
+        if (deletion.lock_index <= search->index) {
+            return;
         }
-        cut = acl_key_range_end(rights, first.key);
-        if (acl_allows(rights, ACL_KEY, first.key, ACL_READ)) {
-            const struct omap_cut low = {.key = first.key, .side = OMAP_BEFORE};
-            const struct omap_cut high = rk_bytes_has_prefix(cut.key, prefix) ? cut : end;
-            index = rk_max_u64(index, omap_range_total(map, low, high).index_max);
+        search->steps += search->rights->count;
+        if (acl_allows_some(search->rights, ACL_KEY, deletion.key, ACL_READ)) {
+            search->index = deletion.lock_index;
         }
+        if (deletion.key.size == 0) {
+            return;
+        }
+        name = (struct rk_bytes){.data = deletion.key.data, .size = deletion.key.size - 1};
     }
-    return index;
 }
 
-static raft_index index_of_deletions_above(const struct sm_root *root, struct rk_bytes name)
+/* Visits only the ranges of rules that have an item above the index found so far. */
+static void search_in(struct sm_readable_search *search, const struct omap_node *map,
+                      bool is_of_tombstones)
 {
-    return rk_max_u64(sm_tombstones_index_above(root->tombstones, name),
-                      sm_tombstones_index_above(root->tombstones_old, name));
-}
+    const struct omap_cut end = {.key = search->prefix, .side = OMAP_AFTER_PREFIX};
+    const struct omap_cut start = {.key = search->prefix, .side = OMAP_BEFORE};
+    struct acl_key_walk walk;
 
-/* Returns the index of the last recursive deletion that covers a readable rule's name. Its only tombstone
- * is at the deleted prefix, which may be hidden from the token although keys below it are not. */
-static raft_index index_of_deletions_above_rules(const struct sm_root *root,
-                                                 const struct acl_rights *rights,
-                                                 struct rk_bytes rules, struct rk_bytes prefix)
-{
-    raft_index index = 0;
-
-    for (uint32_t place = 0; place < acl_rules_count(rules); place++) {
-        const struct acl_rule rule = acl_rule_at(rules, place);
-        if (rule.resource != ACL_KEY) {
-            break; /* rules for keys sort first */
-        }
-        const raft_index above =
-            rk_bytes_has_prefix(rule.name, prefix) ? index_of_deletions_above(root, rule.name) : 0;
-        if (above > index && acl_allows_some(rights, ACL_KEY, rule.name, ACL_READ)) {
-            index = above;
+    if (is_of_tombstones) {
+        search->index =
+            rk_max_u64(search->index, sm_tombstones_above(map, search->prefix).lock_index);
+    }
+    acl_key_walk_begin(&walk, search->rights);
+    for (const struct omap_item *item = omap_next_change(map, start, search->index);
+         item != NULL && rk_bytes_has_prefix(omap_item_key(item), search->prefix);
+         item = omap_next_change(map, walk.end, search->index)) {
+        const struct omap_cut low = {.key = omap_item_key(item), .side = OMAP_BEFORE};
+        search->steps += walk.has_begun ? 1 : search->rights->count;
+        const bool is_readable = acl_key_walk_to(&walk, low.key);
+        const bool ends_inside = rk_bytes_has_prefix(walk.end.key, search->prefix);
+        if (is_readable) {
+            search->index = omap_range_total(map, low, ends_inside ? walk.end : end).index_max;
+        } else if (is_of_tombstones && ends_inside && walk.end.side != OMAP_AFTER_PREFIX) {
+            deletions_across(search, map, walk.end.key);
         }
     }
-    return index;
+}
+
+bool sm_readable_search(const struct sm_root *root, struct sm_readable_search *search)
+{
+    const raft_index since = search->index;
+
+    search_in(search, root->kv, false);
+    search_in(search, root->tombstones, true);
+    search_in(search, root->tombstones_old, true);
+    /* The deletion of a shorter prefix was counted without a look at the rules. */
+    return search->index > since &&
+           acl_allows_some(search->rights, ACL_KEY, search->prefix, ACL_READ);
 }
 
 raft_index sm_readable_index(const struct sm_root *root, const struct acl_rights *rights,
                              struct rk_bytes prefix)
 {
-    if (!acl_allows_some(rights, ACL_KEY, prefix, ACL_READ)) {
-        return 0;
-    }
-    raft_index index = index_of_deletions_above(root, prefix);
-    index = rk_max_u64(index, index_of_items(root->kv, rights, prefix));
-    index = rk_max_u64(index, index_of_items(root->tombstones, rights, prefix));
-    index = rk_max_u64(index, index_of_items(root->tombstones_old, rights, prefix));
-    for (uint32_t i = 0; i < rights->count; i++) {
-        index = rk_max_u64(index,
-                           index_of_deletions_above_rules(root, rights, rights->rules[i], prefix));
-    }
-    return index;
+    struct sm_readable_search search = {.rights = rights, .prefix = prefix};
+
+    return sm_readable_search(root, &search) ? search.index : 0;
 }

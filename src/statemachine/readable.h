@@ -15,4 +15,14 @@
 raft_index sm_readable_index(const struct sm_root *root, const struct acl_rights *rights,
                              struct rk_bytes prefix);
 
+struct sm_readable_search {
+    const struct acl_rights *rights;
+    struct rk_bytes prefix;
+    raft_index index; /* changes up to this index are ignored */
+    uint32_t steps;   /* counts the work, at about a microsecond each */
+};
+/* Returns whether sm_readable_index() is above search->index, and if so, sets that to it. The work is also bounded by
+ * the number of changes after that index. */
+bool sm_readable_search(const struct sm_root *root, struct sm_readable_search *search);
+
 #endif

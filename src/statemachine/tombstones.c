@@ -96,15 +96,15 @@ static uint32_t common_size(struct rk_bytes a, struct rk_bytes b)
     return size;
 }
 
-/* The index of the longest deleted prefix that `prefix` begins with: it is the latest one too,
+/* The longest deleted prefix that `prefix` begins with is the latest one too,
  * because deleting a shorter one removes those below it. Each round looks at a shorter key. */
-raft_index sm_tombstones_index_above(const struct omap_node *root, struct rk_bytes prefix)
+struct omap_entry sm_tombstones_above(const struct omap_node *root, struct rk_bytes prefix)
 {
     struct omap_cut cut = {.key = prefix, .side = OMAP_AFTER};
     for (;;) {
         const struct omap_place place = omap_last_before(root, cut);
         if (place.item == NULL) {
-            return 0;
+            return (struct omap_entry){.lock_index = 0};
         }
         struct omap_entry entry;
         omap_item_read(place.item, &entry);
@@ -116,7 +116,7 @@ raft_index sm_tombstones_index_above(const struct omap_node *root, struct rk_byt
         } else if (entry.lock_index == 0) {
             cut = (struct omap_cut){.key = entry.key, .side = OMAP_BEFORE};
         } else {
-            return entry.lock_index;
+            return entry;
         }
     }
 }
@@ -124,6 +124,6 @@ raft_index sm_tombstones_index_above(const struct omap_node *root, struct rk_byt
 raft_index sm_tombstones_index(const struct omap_node *root, struct rk_bytes prefix)
 {
     const raft_index below = omap_prefix_total(root, prefix).index_max;
-    const raft_index above = sm_tombstones_index_above(root, prefix);
+    const raft_index above = sm_tombstones_above(root, prefix).lock_index;
     return below > above ? below : above;
 }

@@ -41,7 +41,7 @@ void sm_tombstones_forget_key(struct sm_tombstones *tombstones, struct rk_bytes 
 /* The greatest index of a deletion that touched the prefix; 0: none is known. `root` is that of
  * one generation. */
 raft_index sm_tombstones_index(const struct omap_node *root, struct rk_bytes prefix);
-/* Like sm_tombstones_index(), but only for recursive deletions of `prefix` or of a shorter prefix. */
-raft_index sm_tombstones_index_above(const struct omap_node *root, struct rk_bytes prefix);
+/* Finds the latest recursive deletion of `prefix` or of a shorter prefix. Its lock_index is 0 if there is none. */
+struct omap_entry sm_tombstones_above(const struct omap_node *root, struct rk_bytes prefix);
 
 #endif

@@ -1,6 +1,7 @@
 #include "api/catalog/node_alias.h"
 
 #include "acl/store.h"
+#include "api/catalog/catalog_list.h"
 #include "api/catalog/machine.h"
 #include "api/read_options.h"
 #include "api/request.h"
@@ -81,24 +82,41 @@ struct rk_bytes node_alias_resolve(const struct sm_root *root, struct rk_bytes n
     return is_unique && !sm_node_get(root, search.found, &member) ? search.found : name;
 }
 
-/* The meaning of an address depends on both nodes and checks, and only the topic of the apps covers both. */
-static enum sm_topic_kind topic_of(const struct api_call *call, const struct sm_root *root)
+/* Any other node can change what an address, an ID or another spelling stands for, and a hidden node must look like a missing
+ * one, so these watch whole tables. Only the topic of the apps covers both nodes and checks. */
+static struct sm_topic topic_of(const struct api_call *call, const struct sm_root *root)
 {
-    return node_alias_applies(root, request_key(call)) ? SM_TOPIC_APPS : call->route->topic;
+    const struct rk_bytes name = request_key(call);
+    const struct rk_bytes found = sm_lookup_node(root, catalog_reader(call), name);
+    const bool has_checks = call->route->topic == SM_TOPIC_NODE_HEALTH;
+
+    if (found.size > 0 && rk_bytes_equal(found, name)) {
+        return (struct sm_topic){.kind = call->route->topic, .key = name};
+    }
+    if (found.size > 0 ? has_checks : node_alias_applies(root, name)) {
+        return (struct sm_topic){.kind = SM_TOPIC_APPS};
+    }
+    return (struct sm_topic){.kind = has_checks ? SM_TOPIC_CHECKS : SM_TOPIC_CATALOG};
 }
 
 enum api_action node_alias_read_begin(struct api_call *call, const struct node_view *node,
                                       struct http_response *response)
 {
+    const struct sm_topic topic = topic_of(call, call->root);
+
     (void)node;
     (void)response;
-    read_options_watch(call, topic_of(call, call->root), REGISTRY_BYTES(""));
+    read_options_watch(call, topic.kind, topic.key);
     return API_READ;
 }
 
 raft_index node_alias_read_index(const struct api_call *call, const struct sm_root *root)
 {
-    return access_index(call->access, root, topic_of(call, root), REGISTRY_BYTES(""));
+    const struct sm_topic topic = topic_of(call, root);
+
+    /* The index must not fall when the node is removed, and its own index covers its instances. */
+    return rk_max_u64(sm_topic_state(root, &topic).index,
+                      topic.kind == SM_TOPIC_CHECKS ? sm_catalog_index(root) : 0);
 }
 
 /* No index covers the policies too, so the response for an address is not cached. */

@@ -117,6 +117,9 @@ struct sm_topic_state sm_topic_state(const struct sm_root *root, const struct sm
     if (topic->kind == SM_TOPIC_ACQUIRED) {
         return acquired_state(root, topic->key);
     }
+    if (topic->kind == SM_TOPIC_NODE || topic->kind == SM_TOPIC_NODE_HEALTH) {
+        return sm_node_state(root, topic);
+    }
     if (topic->kind >= SM_TOPIC_SESSIONS) {
         return (struct sm_topic_state){.index = table_index(root, topic->kind)};
     }

@@ -6,16 +6,20 @@
 #include "acl/rights.h"
 #include "base/assert.h"
 #include "base/heap.h"
+#include "base/min.h"
 #include "omap/omap.h"
 #include "registry/names.h"
 #include "statemachine/apps/apps.h"
 #include "statemachine/history.h"
+#include "statemachine/readable.h"
 #include "statemachine/watch/watch_tree.h"
 
 /* With more changes in one root, or more groups touched, than this, looking at every group once is
  * the cheaper way. */
 enum { CHANGES_MAX = 2048, TOUCHES_MAX = 65536 };
 enum { RULE_COST = 2 };     /* of a reader's rule, in watchers that could be judged instead */
+enum { STEP_COST = 2 };     /* of a step of sm_readable_search(), in the same unit */
+enum { NODE_COST = 6 };     /* of a node's totals, in the same unit */
 enum { INSTANCE_COST = 3 }; /* of an instance's lookups, in the same unit */
 
 static const struct rk_bytes everything = {.data = NULL, .size = 0};
@@ -176,13 +180,18 @@ static void touch(void *context, struct watch_leaf *leaf)
 
 /* --- what a root touches --- */
 
-static void touch_key(struct sm_watch_set *set, struct rk_bytes key)
+static void touch_topic(struct sm_watch_set *set, enum sm_topic_kind kind, struct rk_bytes key)
 {
-    struct watch_leaf *leaf = watch_tree_find(&set->trees[SM_TOPIC_KEY], key);
+    struct watch_leaf *leaf = watch_tree_find(&set->trees[kind], key);
 
     if (leaf != NULL) {
         touch(set, leaf);
     }
+}
+
+static void touch_key(struct sm_watch_set *set, struct rk_bytes key)
+{
+    touch_topic(set, SM_TOPIC_KEY, key);
     watch_tree_visit_above(&set->trees[SM_TOPIC_PREFIX], key, touch, set);
 }
 
@@ -273,18 +282,21 @@ static void touch_catalog(struct sm_watch_set *set)
     touch_kind(set, SM_TOPIC_APPS);
 }
 
+static void touch_nodes(struct sm_watch_set *set)
+{
+    touch_kind(set, SM_TOPIC_NODE);
+    touch_kind(set, SM_TOPIC_NODE_HEALTH);
+}
+
 static void touch_service(struct sm_watch_set *set, struct rk_bytes service)
 {
-    struct watch_leaf *leaf = watch_tree_find(&set->trees[SM_TOPIC_SERVICE], service);
     struct registry_key folded;
 
-    if (leaf != NULL) {
-        touch(set, leaf);
-    }
+    touch_topic(set, SM_TOPIC_SERVICE, service);
     folded.size = 0;
     registry_key_add_folded(&folded, service);
     const struct rk_bytes prefix = registry_key_bytes(&folded);
-    for (leaf = watch_tree_below(&set->trees[SM_TOPIC_SERVICE_LOOKUP], prefix);
+    for (struct watch_leaf *leaf = watch_tree_below(&set->trees[SM_TOPIC_SERVICE_LOOKUP], prefix);
          leaf != NULL && rk_bytes_has_prefix(leaf->key, prefix); leaf = leaf->next) {
         touch(set, leaf);
     }
@@ -299,13 +311,20 @@ static void touch_services(struct sm_watch_set *set)
 /* A service that went has no index of its own any more. */
 static void visit_registered(void *context, const struct omap_item *item)
 {
-    struct rk_bytes service;
+    struct rk_bytes name;
     struct omap_entry row;
 
     omap_item_read(item, &row);
-    switch (registry_change_of(&row, &service)) {
+    switch (registry_change_of(&row, &name)) {
+    case REGISTRY_ONE_NODE:
+        touch_topic(context, SM_TOPIC_NODE, name);
+        touch_topic(context, SM_TOPIC_NODE_HEALTH, name);
+        break;
+    case REGISTRY_ANY_NODE:
+        touch_nodes(context);
+        break;
     case REGISTRY_ONE_SERVICE:
-        touch_service(context, service);
+        touch_service(context, name);
         break;
     case REGISTRY_SERVICE_WENT:
         touch_services(context);
@@ -325,17 +344,13 @@ static void touch_registry(struct sm_watch_set *set, const struct sm_root *root,
     touch_kind(set, SM_TOPIC_QUERIES);
     if (!omap_visit_changes(root->registry.rows, &changes)) {
         touch_services(set);
+        touch_nodes(set);
     }
 }
 
 static bool touch_app(void *context, struct rk_bytes name)
 {
-    struct sm_watch_set *set = context;
-    struct watch_leaf *leaf = watch_tree_find(&set->trees[SM_TOPIC_APP], name);
-
-    if (leaf != NULL) {
-        touch(set, leaf);
-    }
+    touch_topic(context, SM_TOPIC_APP, name);
     return true;
 }
 
@@ -352,12 +367,7 @@ static void touch_apps(struct sm_watch_set *set, const struct sm_root *root, raf
 
 static void visit_acquired(void *context, const struct omap_item *item)
 {
-    struct sm_watch_set *set = context;
-    struct watch_leaf *leaf = watch_tree_find(&set->trees[SM_TOPIC_ACQUIRED], omap_item_key(item));
-
-    if (leaf != NULL) {
-        touch(set, leaf);
-    }
+    touch_topic(context, SM_TOPIC_ACQUIRED, omap_item_key(item));
 }
 
 static void touch_acquired(struct sm_watch_set *set, const struct sm_root *root, raft_index after)
@@ -387,6 +397,7 @@ void sm_watch_advance(struct sm_watch_set *set, const struct sm_root *root)
     }
     if (root->catalog != before.catalog) {
         touch_catalog(set);
+        touch_nodes(set);
         touch_service(set, of_members);
     }
     if (root->registry.rows != before.registry.rows) {
@@ -419,26 +430,58 @@ static bool relies_on_tombstones(const struct sm_watcher *watcher)
 
 /* What is not there in a state that the watcher's index is ahead of may have been there when it was given
  * that index. A watcher with a reader relies on tombstones for that: a hidden write must not wake it. */
-static bool is_absent_to(const struct sm_watch_set *set, const struct sm_watcher *watcher,
-                         const struct sm_topic_state *state)
+static void remember(const struct sm_watch_set *set, struct sm_watcher *watcher,
+                     const struct sm_topic_state *state)
 {
-    return state->is_absent &&
-           (set->root.last_applied >= watcher->after || relies_on_tombstones(watcher));
+    const bool has_reached = set->root.last_applied >= watcher->after;
+
+    watcher->was_absent = state->is_absent && (has_reached || relies_on_tombstones(watcher));
+    watcher->digest = has_reached ? state->digest : 0;
+    watcher->evaluated_index = set->root.last_applied;
+}
+
+/* Returns true if the prefix has a readable change after `since`, and sets *ret then. Adds the work to *cost. */
+static bool state_if_changed(const struct sm_watch_set *set, const struct sm_topic *topic,
+                             raft_index since, struct sm_topic_state *ret, uint32_t *cost)
+{
+    struct sm_readable_search search = {
+        .rights = topic->reader, .prefix = topic->key, .index = since};
+    const bool has_changed = sm_readable_search(&set->root, &search);
+
+    *cost += STEP_COST * search.steps;
+    if (has_changed) {
+        *ret =
+            (struct sm_topic_state){.index = rk_max_u64(search.index, set->root.tombstone_floor)};
+    }
+    return has_changed;
 }
 
 /* The reader's rules were lent from an earlier root, so they are looked up again. Adds the work to *cost. */
 static struct sm_topic_state state_for_reader(const struct sm_watch_set *set, struct sm_topic topic,
-                                              const struct acl_rights *reader, uint32_t *cost)
+                                              const struct sm_watcher *watcher, uint32_t *cost)
 {
+    const struct sm_root *root = &set->root;
+    const struct acl_rights *reader = watcher->reader;
+    struct sm_topic_state state = {.index = watcher->after, .is_absent = watcher->was_absent};
     struct acl_rights rights;
 
-    (void)acl_rights_of(set->root.registry.rows, reader->accessor, reader->allows_by_default,
-                        &rights);
-    for (uint32_t i = 0; topic.kind == SM_TOPIC_PREFIX && i < rights.count; i++) {
+    (void)acl_rights_of(root->registry.rows, reader->accessor, reader->allows_by_default, &rights);
+    *cost += rights.count;
+    topic.reader = &rights;
+    if (topic.kind != SM_TOPIC_PREFIX) {
+        return sm_topic_state(root, &topic);
+    }
+    /* Usually only the changes since the last evaluation can end the wait. */
+    if (rights.version == reader->version &&
+        rk_max_u64(root->restored_index, root->tombstone_floor) <=
+            rk_min_u64(watcher->after, watcher->evaluated_index)) {
+        (void)state_if_changed(set, &topic, watcher->evaluated_index, &state, cost);
+        return state;
+    }
+    for (uint32_t i = 0; i < rights.count; i++) {
         *cost += RULE_COST * acl_rules_count(rights.rules[i]);
     }
-    topic.reader = &rights;
-    return sm_topic_state(&set->root, &topic);
+    return sm_topic_state(root, &topic);
 }
 
 /* An instance's index is at most that of its app's document, which takes no lookups in the large tables. */
@@ -447,13 +490,22 @@ static struct sm_topic_state state_for_newcomer(const struct sm_watch_set *set,
 {
     static const struct sm_topic_instance any;
     struct sm_topic wider = *topic;
+    struct sm_topic_state state;
+    struct acl_rights rights;
     uint32_t cost = 0;
 
     if (topic->reader != NULL) {
-        return state_for_reader(set, *topic, topic->reader, &cost);
+        (void)acl_rights_of(set->root.registry.rows, topic->reader->accessor,
+                            topic->reader->allows_by_default, &rights);
+        wider.reader = &rights;
+        /* `after` is usually the index of the last readable change, so older keys need no look. */
+        return topic->kind == SM_TOPIC_PREFIX && after > 0 &&
+                       state_if_changed(set, &wider, after - 1, &state, &cost)
+                   ? state
+                   : sm_topic_state(&set->root, &wider);
     }
     wider.instance = topic->instance != NULL ? &any : NULL;
-    const struct sm_topic_state state = sm_topic_state(&set->root, &wider);
+    state = sm_topic_state(&set->root, &wider);
     return state.index > after && topic->instance != NULL ? sm_topic_state(&set->root, topic)
                                                           : state;
 }
@@ -470,7 +522,7 @@ bool sm_watch_add(struct sm_watch_set *set, const struct sm_topic *topic, raft_i
     struct sm_watch_group *group = group_of(set, *topic);
     *watcher = (struct sm_watcher){
         .group = group, .after = after, .reader = topic->reader, .instance = topic->instance};
-    watcher->was_absent = is_absent_to(set, watcher, &state);
+    remember(set, watcher, &state);
     watcher->may_be_lost = after > state.index && sm_history_may_have_lost(&set->root, after);
     ring_push(&group->waiting, watcher);
     return true;
@@ -513,9 +565,11 @@ static bool is_woken(const struct sm_watch_set *set, struct sm_watcher *watcher,
     const bool is_absent_still =
         watcher->was_absent && state->is_absent && set->root.restored_index <= watcher->after &&
         (!relies_on_tombstones(watcher) || set->unseen_floor <= watcher->after);
+    const bool is_same = watcher->digest != 0 && watcher->digest == state->digest &&
+                         set->root.restored_index <= watcher->after;
 
-    watcher->was_absent = is_absent_to(set, watcher, state);
-    return state->index > watcher->after && !is_absent_still;
+    remember(set, watcher, state);
+    return state->index > watcher->after && !is_absent_still && !is_same;
 }
 
 /* Adds the work to *cost. */
@@ -529,7 +583,7 @@ static struct sm_topic_state state_for_watcher(const struct sm_watch_set *set,
         *cost += INSTANCE_COST;
         return sm_topic_state(&set->root, &topic);
     }
-    return watcher->reader != NULL ? state_for_reader(set, topic, watcher->reader, cost)
+    return watcher->reader != NULL ? state_for_reader(set, topic, watcher, cost)
                                    : watcher->group->state;
 }
 
@@ -543,7 +597,7 @@ static struct sm_watcher *group_next(struct sm_watch_set *set, struct sm_watch_g
     }
     while (*budget > 0 && !ring_is_empty(&group->touched)) {
         struct sm_watcher *watcher = group->touched.next;
-        uint32_t cost = 1;
+        uint32_t cost = group->state.digest != 0 ? NODE_COST : 1;
         const struct sm_topic_state state = state_for_watcher(set, watcher, &cost);
         *budget -= cost < *budget ? cost : *budget;
         if (is_woken(set, watcher, &state)) {

@@ -6,7 +6,7 @@
  *
  * Registration checks the root from which the next comparison starts, on the same thread, so no change is
  * missed in between. A topic that stays absent wakes nobody, although its fallback index rises with every
- * write.
+ * write. Nor does a topic that keeps its digest.
  *
  * Watchers of one topic share a group. They are woken in bounded batches, so that a popular key cannot
  * stall the node. Sockets and timeouts are handled elsewhere. Thread: the node thread. */
@@ -30,6 +30,8 @@ struct sm_watcher {
     raft_index after;
     const struct acl_rights *reader;          /* the topic's reader; borrowed while it waits */
     const struct sm_topic_instance *instance; /* likewise */
+    raft_index evaluated_index;               /* the applied index at the last evaluation */
+    uint64_t digest;                          /* the topic's digest as of `after`; 0: unknown */
     bool was_absent;                          /* the topic was absent when last evaluated */
     bool may_be_lost; /* `after` may be the index of a change that a recovery has lost */
 };
