@@ -119,6 +119,7 @@ enum { KV_LIST_LIMIT_MAX = 10000 }; /* the largest ?limit */
     ROW(version, "version", TEXT)                                                \
     ROW(instance, "instance", TEXT)                                              \
     ROW(explain, "explain", FLAG)                                                \
+    ROW(parts, "parts", TEXT)                                                    \
     ROW(partial, "partial", FLAG)                                                \
     ROW(used_key, "key", TEXT)                                                   \
     ROW(all, "all", SWITCH)                                                      \

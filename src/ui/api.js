@@ -123,14 +123,9 @@ export async function send(method, path, body, message) {
  */
 export const write = async (...request) => (await (await send(...request)).text()).trim() !== 'false';
 
-/** @param {string} path */
-async function indexOf(path) {
-  const response = await request(`${path}?stale`);
-  await response.text();
-  return response.headers.get('X-Consul-Index');
-}
-
-/** Changes with any node, instance or check. Querying a nonexistent node is a cheap way to get the indexes. */
+/** Changes with any node, instance or check. A node name that is too long to exist is a cheap way to get that index. */
 export async function catalogVersion() {
-  return (await Promise.all(['catalog/node/-', 'health/node/-'].map(indexOf))).join();
+  const response = await request(`health/node/${'-'.repeat(256)}?stale`);
+  await response.text();
+  return response.headers.get('X-Consul-Index') || '';
 }

@@ -11,11 +11,39 @@ import { linkTo } from './url.js';
 
 const COLUMNS = ['Instance', 'Health', 'Address', 'Node', 'Tags', 'Actions', 'Output'];
 
+// With more changed parts, the URL would grow long and save little.
+const PARTS_MAX = 256;
+
+/** The last result. The digests cover what the token sees, so it stays usable after a change of the token. */
+let known = /** @type {InstanceParts} */ ({ Instances: [], Digests: [] });
+
+/** @param {string} parts @returns {Promise<InstanceParts>} */
+const readParts = (parts) => readJson(`health/instances?parts=${parts}`);
+
+/** @param {InstanceParts} old @returns {Promise<InstanceParts>} */
+async function readChanges(old) {
+  const { Digests } = await readParts('none');
+  const changed = new Set([...Digests.keys()].filter((part) => Digests[part] !== old.Digests[part]));
+  if (changed.size === 0) {
+    return old;
+  }
+  if (changed.size > PARTS_MAX) {
+    return readParts('all');
+  }
+  // The parts may have changed again, so their digests must come from the same response as their instances.
+  const fresh = await readParts([...changed].join());
+  return { Instances: [...old.Instances.filter(({ Part }) => !changed.has(Part)), ...fresh.Instances],
+    Digests: old.Digests.map((digest, part) => (changed.has(part) ? fresh.Digests[part] : digest)) };
+}
+
+/** @param {string} a @param {string} b */
+const compare = (a, b) => (a < b ? -1 : Number(a > b));
+
 /** Returns all instances, failing ones first. */
 export async function readInstances() {
-  /** @type {Instance[]} */
-  const instances = await readJson('health/instances');
-  return instances.sort((a, b) => rankOf(a) - rankOf(b));
+  known = await (known.Instances.length > 0 ? readChanges(known) : readParts('all'));
+  return [...known.Instances].sort((a, b) => rankOf(a) - rankOf(b) || compare(a.Service.Service, b.Service.Service) ||
+    compare(a.Node.Node, b.Node.Node) || compare(a.Service.ID, b.Service.ID));
 }
 
 /** @param {string} host @param {number} port */

@@ -27,6 +27,7 @@ interface Instance {
   Checks: Check[];
   FailingSince?: string;
 }
+interface InstanceParts { Instances: (Instance & { Part: number })[]; Digests: number[] }
 
 /** `Flags` is text here: a JavaScript number does not hold 64 bits. */
 interface Entry { Value: string | null; Flags: string; ModifyIndex: number; Session?: string; TTL?: string }

@@ -263,6 +263,27 @@ def test_blocking_read_with_partial_rights_follows_only_readable_keys():
         assert receive(waiting).headers["X-Consul-Index"] == index_of("kv/b/?keys")
 
 
+def test_parts_of_the_catalog_cover_only_readable_instances():
+    def parts(token, which):
+        return done(token, "GET", f"health/instances?parts={which}")
+
+    token = Token(rules("service parted read", "node h read"))
+    done(ROOT, "PUT", REGISTER, {"Name": "parted"})
+    before = parts(token, "all")
+    [instance] = before["Instances"]
+    part = instance.pop("Part")
+    assert [instance] == done(token, "GET", "health/instances")
+    assert [at for at, digest in enumerate(before["Digests"]) if digest] == [part]
+    done(ROOT, "PUT", REGISTER, {"Name": "unparted"})
+    assert parts(token, "none") == {"Instances": [], "Digests": before["Digests"]}
+    assert parts(token, f"{part ^ 1},{part}") == parts(token, "all")
+    assert parts(token, part ^ 1) == parts(None, "all") == {"Instances": [], "Digests": [0] * 1024}
+    done(ROOT, "PUT", REGISTER, {"Name": "parted", "Port": 1})
+    assert parts(token, "none")["Digests"][part] != before["Digests"][part]
+    for wrong in "", "1024", "1,", "-1", "1x", "9" * 30:
+        expect(400, "Invalid parts", token, "GET", f"health/instances?parts={wrong}")
+
+
 def test_hidden_change_wakes_no_stream_and_no_reader_of_a_service():
     token = Token(rules("key_prefix s/open read", "service loft read", "node_prefix  read"))
     stream = send(token, "GET", "watch/s/").getresponse()

@@ -159,7 +159,8 @@ class Tour:
     def catalog(self):
         self.send("PUT", "catalog/register", {"Node": "host", "Address": "127.0.0.1", "Service": {
             "Service": "db", "SocketPath": "/run/db", "Connect": {"Native": True}}})
-        self.get("health/instances", "catalog/node-services/host", "catalog/node-services/none",
+        self.get("health/instances", "health/instances?parts=all",
+                 "catalog/node-services/host", "catalog/node-services/none",
                  "catalog/connect/db", "catalog/gateway-services/db", "health/connect/db",
                  "health/ingress/db", "dns/service/db", "dns/node/host", "dns/query/none", "dns/zone")
         for status, code in ("passing", 200), ("warning", 429), ("critical", 503):

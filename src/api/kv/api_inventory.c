@@ -1,5 +1,7 @@
 /* Lists all locks and all instances, which Consul's API cannot do. Clients would otherwise have to read
  * every value, or send one request per service. */
+#include <stdlib.h>
+
 #include "api/answer.h"
 #include "api/catalog/catalog_checks.h"
 #include "api/catalog/catalog_list.h"
@@ -10,6 +12,7 @@
 #include "base/equal.h"
 #include "base/heap.h"
 #include "base/min.h"
+#include "base/net/http_status.h"
 #include "statemachine/queue.h"
 
 /* -- the locks -- */
@@ -164,14 +167,79 @@ static void locks_finish(struct api_call *call, const struct sm_root *root,
 
 /* -- the instances of all services -- */
 
-static bool service_next(struct catalog_list *list)
+/* With ?parts, the instances are spread over this many parts, each with a digest of its JSON. A client then reads only the parts
+ * that have changed. Digests need no record of removals, and hold across members, restores and changes of permissions. */
+enum { PARTS_COUNT = 1024, DIGEST_BITS = 48 /* exact in JavaScript */ };
+enum { PART_STEPS_MAX = 512 }; /* a step may render an instance without filling the slice */
+
+struct instance_list {
+    struct catalog_list catalog; /* must be first */
+    bool has_parts;
+    bool has_digests_only;
+    bool is_wanted[PARTS_COUNT];
+    uint64_t digests[PARTS_COUNT];
+};
+
+static bool parts_parse(struct instance_list *list, const char *text)
 {
-    if (!registry_service_next(&list->root.registry, list->after, &list->after)) {
-        rk_json_array_end(&list->list.json);
-        return false;
+    list->has_digests_only = strcmp(text, "none") == 0;
+    if (list->has_digests_only || strcmp(text, "all") == 0) {
+        memset(list->is_wanted, true, sizeof(list->is_wanted));
+        return true;
     }
-    catalog_instances_begin(&list->instances, &list->root, list->after);
-    return true;
+    for (char *end = NULL;; text = end + 1) {
+        const unsigned long part = strtoul(text, &end, 10);
+        if (*text < '0' || *text > '9' || part >= PARTS_COUNT) {
+            return false;
+        }
+        list->is_wanted[part] = true;
+        if (*end != ',') {
+            return *end == '\0';
+        }
+    }
+}
+
+static void instances_end(struct instance_list *list)
+{
+    struct rk_json *json = &list->catalog.list.json;
+
+    rk_json_array_end(json);
+    if (list->has_parts) {
+        rk_json_member_array_begin(json, "Digests");
+        for (uint32_t part = 0; part < PARTS_COUNT; part++) {
+            rk_json_u64(json, list->digests[part] >> (64 - DIGEST_BITS));
+        }
+        rk_json_array_end(json);
+        rk_json_object_end(json);
+    }
+}
+
+static void instance_render(struct instance_list *list, const struct catalog_instance *instance)
+{
+    struct catalog_list *catalog = &list->catalog;
+    struct rk_json *json = &catalog->list.json;
+    const struct omap_entry name = {.key = instance->service.node, .value = instance->service.id};
+    const uint64_t part = omap_entry_hash(&name) % PARTS_COUNT;
+
+    if (list->has_parts && !list->is_wanted[part]) {
+        return;
+    }
+    catalog_item_begin(catalog);
+    rk_json_object_begin(json);
+    const size_t begin = json->buf->size;
+    catalog_health_render(json, catalog->wants.access, catalog->datacenter, &catalog->root,
+                          instance);
+    catalog_failure_render(json, &catalog->root, instance);
+    if (list->has_parts) {
+        const struct rk_bytes text = {.data = json->buf->data + begin,
+                                      .size = (uint32_t)(json->buf->size - begin)};
+        list->digests[part] += omap_entry_hash(&(struct omap_entry){.value = text});
+        rk_json_member_u64(json, "Part", part);
+    }
+    rk_json_object_end(json);
+    if (list->has_digests_only) {
+        catalog_item_take_back(catalog);
+    }
 }
 
 static bool instances_step(struct answer_list *base)
@@ -179,17 +247,17 @@ static bool instances_step(struct answer_list *base)
     struct catalog_list *list = (struct catalog_list *)base;
     struct catalog_instance instance;
 
-    if (list->after.size == 0 ||
-        !catalog_instances_next(&list->instances, &list->root, &instance)) {
-        return service_next(list);
+    if (list->after.size > 0 && catalog_instances_next(&list->instances, &list->root, &instance)) {
+        if (!instance.is_own && catalog_wants_instance(&list->wants, &list->root, &instance)) {
+            instance_render((struct instance_list *)base, &instance);
+        }
+        return true;
     }
-    if (!instance.is_own && catalog_wants_instance(&list->wants, &list->root, &instance)) {
-        rk_json_object_begin(&base->json);
-        catalog_health_render(&base->json, list->wants.access, list->datacenter, &list->root,
-                              &instance);
-        catalog_failure_render(&base->json, &list->root, &instance);
-        rk_json_object_end(&base->json);
+    if (!registry_service_next(&list->root.registry, list->after, &list->after)) {
+        instances_end((struct instance_list *)base);
+        return false;
     }
+    catalog_instances_begin(&list->instances, &list->root, list->after);
     return true;
 }
 
@@ -197,12 +265,26 @@ static void instances_finish(struct api_call *call, const struct sm_root *root,
                              const struct node_view *node, struct http_response *response,
                              bool *ret_streams)
 {
-    struct catalog_list *list = catalog_list_new(call, root, response, instances_step);
-    const raft_index catalog = sm_catalog_index(root);
-    const raft_index checks = sm_checks_index(root);
+    struct instance_list *list = rk_heap_zalloc(1, sizeof(*list));
+    struct rk_json *json = &list->catalog.list.json;
 
-    rk_json_array_begin(&list->list.json);
-    catalog_list_finish(list, call, node, catalog > checks ? catalog : checks, response,
+    list->has_parts = call->parameters.parts != NULL;
+    if (list->has_parts && !parts_parse(list, call->parameters.parts)) {
+        rk_heap_free(list);
+        answer_text(
+            response, HTTP_STATUS_BAD_REQUEST,
+            "Invalid parts: use all, none, or numbers from 0 to 1023 with commas between them");
+        return;
+    }
+    catalog_list_init(&list->catalog, call, root, response, instances_step);
+    if (list->has_parts) {
+        list->catalog.list.steps_max = PART_STEPS_MAX;
+        rk_json_object_begin(json);
+        rk_json_name(json, "Instances");
+    }
+    rk_json_array_begin(json);
+    catalog_list_finish(&list->catalog, call, node,
+                        rk_max_u64(sm_catalog_index(root), sm_checks_index(root)), response,
                         ret_streams);
 }
 
@@ -217,7 +299,7 @@ const struct api_route inventory_routes[] = {
     {.method = HTTP_GET,
      .path = "/v1/health/instances",
      .needs = NEEDS_FOR_EACH_AND(SERVICE, NODE),
-     .parameters = PARAMETERS_INVENTORY,
+     .parameters = PARAMETERS_INVENTORY | PARAMETER(parts),
      .finish_read = instances_finish},
     {.path = NULL},
 };
