@@ -193,7 +193,7 @@ struct sm_topic_state sm_node_state(const struct sm_root *root, const struct sm_
         total = registry_node_total(&root->registry, topic->key, with_checks);
     }
     if (!sm_node_get(root, topic->key, &member) && total.count == 0) {
-        return (struct sm_topic_state){.index = UINT64_MAX};
+        return (struct sm_topic_state){.index = root->last_applied};
     }
     const raft_index of_members = greater(members.flags, with_checks ? members.lock_index : 0);
     return (struct sm_topic_state){

@@ -249,8 +249,8 @@ raft_index sm_catalog_index(const struct sm_root *root);
 raft_index sm_service_index(const struct sm_root *root, struct rk_bytes service,
                             bool *ret_is_absent);
 /* The state of SM_TOPIC_NODE or SM_TOPIC_NODE_HEALTH. Removals are recorded only for whole tables, so any of them
- * raises the index. If no node has exactly this name, the index is UINT64_MAX, which ends every wait: the name may
- * then stand for another node. */
+ * raises the index. If no node has exactly this name, the digest is 0 and the index is the applied one, because
+ * the name may then stand for any other node. */
 struct sm_topic_state sm_node_state(const struct sm_root *root, const struct sm_topic *topic);
 
 /* --- the event buffer --- */

@@ -45,8 +45,9 @@ struct sm_watch_set {
     uint32_t groups_count;
     struct sm_watch_group *due_first;
     struct sm_watch_group *due_last;
-    uint32_t touches_count;  /* by this root */
-    raft_index unseen_floor; /* deletions up to here may have had a tombstone in no root */
+    uint32_t touches_count;   /* by this root */
+    bool awaits_missing_node; /* the index of such a topic rises with every root */
+    raft_index unseen_floor;  /* deletions up to here may have had a tombstone in no root */
 };
 
 /* --- rings --- */
@@ -389,6 +390,10 @@ void sm_watch_advance(struct sm_watch_set *set, const struct sm_root *root)
         return;
     }
     set->touches_count = 0;
+    if (set->awaits_missing_node) {
+        set->awaits_missing_node = false;
+        touch_nodes(set);
+    }
     if (root->session_index != before.session_index) {
         touch_kind(set, SM_TOPIC_SESSIONS);
     }
@@ -430,11 +435,14 @@ static bool relies_on_tombstones(const struct sm_watcher *watcher)
 
 /* What is not there in a state that the watcher's index is ahead of may have been there when it was given
  * that index. A watcher with a reader relies on tombstones for that: a hidden write must not wake it. */
-static void remember(const struct sm_watch_set *set, struct sm_watcher *watcher,
+static void remember(struct sm_watch_set *set, struct sm_watcher *watcher,
                      const struct sm_topic_state *state)
 {
     const bool has_reached = set->root.last_applied >= watcher->after;
+    const enum sm_topic_kind kind = watcher->group->topic.kind;
 
+    set->awaits_missing_node |= (kind == SM_TOPIC_NODE || kind == SM_TOPIC_NODE_HEALTH) &&
+                                state->digest == 0 && state->index <= watcher->after;
     watcher->was_absent = state->is_absent && (has_reached || relies_on_tombstones(watcher));
     watcher->digest = has_reached ? state->digest : 0;
     watcher->evaluated_index = set->root.last_applied;
@@ -559,7 +567,7 @@ static void due_pop(struct sm_watch_set *set)
 
 /* A restore wakes all: what was not there and is not there now may have been there in between, for all
  * that the watcher knows of the state that it is told about now. */
-static bool is_woken(const struct sm_watch_set *set, struct sm_watcher *watcher,
+static bool is_woken(struct sm_watch_set *set, struct sm_watcher *watcher,
                      const struct sm_topic_state *state)
 {
     const bool is_absent_still =

@@ -179,6 +179,27 @@ START_TEST(query_that_is_ahead_of_the_member_wakes_when_the_node_returns_to_its_
 }
 END_TEST
 
+/* An earlier response would have a lower index than the client's. After the removal, the name stands for "H". */
+START_TEST(query_that_is_ahead_of_the_member_outlasts_an_older_removal_of_its_node)
+{
+    const struct sm_topic topic = {.kind = SM_TOPIC_NODE_HEALTH, .key = bytes_of("h")};
+    struct sm_watcher watcher = {.group = NULL};
+
+    set = sm_watch_set_new();
+    send_to("register", "H", "");
+    send_to("register", "h", "");
+    publish();
+    ck_assert(sm_watch_add(set, &topic, harness.index + 1, &watcher));
+    send_to("deregister", "h", "");
+    publish();
+    ck_assert_ptr_nonnull(watcher.group);
+    send_to("register", "H", ",\"Check\":{\"Name\":\"c\"}");
+    publish();
+    ck_assert_ptr_null(watcher.group);
+    sm_watch_set_free(set);
+}
+END_TEST
+
 TEST_SUITE(node_watch)
 {
     tcase_add_checked_fixture(tcase, harness_open, harness_close);
@@ -186,4 +207,5 @@ TEST_SUITE(node_watch)
                         0, 6);
     tcase_add_test(tcase,
                    query_that_is_ahead_of_the_member_wakes_when_the_node_returns_to_its_old_state);
+    tcase_add_test(tcase, query_that_is_ahead_of_the_member_outlasts_an_older_removal_of_its_node);
 }
