@@ -105,8 +105,7 @@ json_t *call_fetch(struct call *call)
     if (call_require(call) != CLI_DONE) {
         return NULL;
     }
-    call->json = json_loadb((const char *)call->response.body.data, call->response.body.size,
-                            JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL);
+    call->json = reply_load(rk_buf_bytes(&call->response.body));
     if (call->json == NULL) {
         fprintf(call->cli->err, "raftkv: %s: %s: the response is not valid JSON\n", call->what,
                 call->response.node);

@@ -51,8 +51,7 @@ enum cli_exit call_require(struct call *call);
 
 /* Returns reply_parse() of the response. The call owns the result until the next request is sent. */
 json_t *call_json(struct call *call);
-/* Runs call_require() and parses the response. Unlike call_json(), keeps integers as integers, so that the result can be
- * printed or sent back. Returns NULL after reporting a failure. */
+/* Runs call_require() and parses the response, which may be any JSON value. Returns NULL after reporting a failure. */
 json_t *call_fetch(struct call *call);
 
 /* With --json, prints the response as it was received. Otherwise calls `print`, unless that is NULL. */

@@ -64,9 +64,7 @@ static void print_line(const struct watch *watch, const char *name, const json_t
 static void on_event(void *context, const char *name, struct rk_bytes data)
 {
     struct watch *watch = context;
-    /* Decode integers as reals: none is used here, and Flags may overflow jansson's integer type. */
-    json_t *object = json_loadb((const char *)data.data, data.size,
-                                JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL, NULL);
+    json_t *object = reply_load(data);
 
     if (!json_is_object(object)) {
         cli_note(watch->cli, "skipped an event that is not a JSON object");

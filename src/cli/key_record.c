@@ -62,19 +62,18 @@ bool key_ttl_read(const struct rk_json_value *value, uint64_t *ret_ms)
     return is_valid;
 }
 
-bool key_decode(struct key_decoder *decoder, struct rk_bytes element, struct key_record *ret)
+static bool object_decode(struct key_decoder *decoder, const struct rk_json_value *object,
+                          struct key_record *ret)
 {
-    enum { KEY, VALUE, FLAGS, MODIFY_INDEX, SESSION, KEY_BYTES, TTL, COUNT };
-    static const char *const names[COUNT] = {"Key",     "Value",    "Flags", "ModifyIndex",
-                                             "Session", "KeyBytes", "TTL"};
+    enum { KEY, VALUE, FLAGS, CREATE_INDEX, MODIFY_INDEX, SESSION, KEY_BYTES, TTL, COUNT };
+    static const char *const names[COUNT] = {"Key",         "Value",   "Flags",    "CreateIndex",
+                                             "ModifyIndex", "Session", "KeyBytes", "TTL"};
     struct rk_json_value members[COUNT];
-    struct rk_json_value object;
-    struct rk_json_fault fault;
 
-    if (rk_json_read(element, &object, &fault) != RK_OK || object.kind != RK_JSON_OBJECT) {
+    if (object->kind != RK_JSON_OBJECT) {
         return false;
     }
-    rk_json_pick(&object, names, COUNT, members);
+    rk_json_pick(object, names, COUNT, members);
     rk_buf_reset(&decoder->key);
     rk_buf_reset(&decoder->value);
     const bool has_bytes = members[KEY_BYTES].kind != RK_JSON_NULL;
@@ -84,11 +83,50 @@ bool key_decode(struct key_decoder *decoder, struct rk_bytes element, struct key
         return false;
     }
     decoder->key_json = has_bytes ? (struct rk_bytes){.size = 0} : members[KEY].text;
+    decoder->shown_key = members[KEY];
+    decoder->has_value = members[VALUE].kind != RK_JSON_NULL;
     *ret = (struct key_record){.key = rk_buf_bytes(&decoder->key),
                                .value = rk_buf_bytes(&decoder->value),
                                .has_ttl = members[TTL].kind == RK_JSON_TEXT,
                                .is_locked = members[SESSION].kind == RK_JSON_TEXT &&
                                             members[SESSION].text.size > sizeof("\"\"") - 1};
     return number_read(&members[FLAGS], &ret->flags) && key_ttl_read(&members[TTL], &ret->ttl_ms) &&
+           number_read(&members[CREATE_INDEX], &ret->create_index) &&
            number_read(&members[MODIFY_INDEX], &ret->modify_index);
+}
+
+bool key_decode(struct key_decoder *decoder, struct rk_bytes element, struct key_record *ret)
+{
+    struct rk_json_value object;
+    struct rk_json_fault fault;
+
+    return rk_json_read(element, &object, &fault) == RK_OK && object_decode(decoder, &object, ret);
+}
+
+void key_list_init(struct key_list *list, struct rk_bytes text)
+{
+    struct rk_json_value array;
+    struct rk_json_fault fault;
+
+    key_decoder_init(&list->decoder, (size_t)text.size + 1);
+    list->is_invalid = rk_json_read(text, &array, &fault) != RK_OK || array.kind != RK_JSON_ARRAY;
+    if (!list->is_invalid) {
+        rk_json_walk_begin(&list->walk, &array);
+    }
+}
+
+void key_list_done(struct key_list *list)
+{
+    key_decoder_done(&list->decoder);
+}
+
+bool key_list_next(struct key_list *list, struct key_record *ret)
+{
+    struct rk_json_value element;
+
+    if (list->is_invalid || !rk_json_walk_element(&list->walk, &element)) {
+        return false;
+    }
+    list->is_invalid = !object_decode(&list->decoder, &element, ret);
+    return !list->is_invalid;
 }

@@ -13,6 +13,7 @@ struct key_record {
     struct rk_bytes key;
     struct rk_bytes value;
     uint64_t flags;
+    uint64_t create_index;
     uint64_t modify_index;
     uint64_t ttl_ms; /* with has_ttl: the whole TTL, not the time that is left */
     bool is_locked;
@@ -44,6 +45,8 @@ struct key_decoder {
     /* The last entry's "Key" as JSON text, in which the server replaced any invalid UTF-8. Empty if the entry
      * has "KeyBytes", so that the key is known to be exact. */
     struct rk_bytes key_json;
+    struct rk_json_value shown_key; /* the last entry's "Key" in either case */
+    bool has_value;                 /* its "Value" is not null */
 };
 
 void key_decoder_init(struct key_decoder *decoder, size_t element_size_max);
@@ -51,5 +54,18 @@ void key_decoder_done(struct key_decoder *decoder);
 
 /* Decodes one element of a listing. *ret is valid until the next call. Returns false if it is invalid. */
 bool key_decode(struct key_decoder *decoder, struct rk_bytes element, struct key_record *ret);
+
+/* An iterator over the entries of a listing that is in memory. */
+struct key_list {
+    struct key_decoder decoder;
+    struct rk_json_walk walk;
+    bool is_invalid; /* the text is not an array, or the iteration ended at an invalid entry */
+};
+
+/* Borrows `text`. */
+void key_list_init(struct key_list *list, struct rk_bytes text);
+void key_list_done(struct key_list *list);
+/* Returns false at the end. *ret is valid until the next call. */
+bool key_list_next(struct key_list *list, struct key_record *ret);
 
 #endif

@@ -4,6 +4,7 @@
 #include <sys/ioctl.h>
 
 #include "base/assert.h"
+#include "base/min.h"
 #include "cli/terminal.h"
 
 void output_table(struct rk_buf *buf, const char *const *cells, uint32_t rows, uint32_t columns)
@@ -101,10 +102,14 @@ void output_append_safe(struct rk_buf *buf, struct rk_bytes text)
         append_escaped(buf, text);
         return;
     }
-    for (uint32_t i = 0; i < text.size; i++) {
-        const uint8_t byte = text.data[i];
-        rk_buf_append_byte(buf, byte < 0x20 || byte == 0x7f ? '?' : byte);
+    const size_t start = buf->size;
+    const size_t fitting = rk_min_u64(text.size, buf->size_max - start);
+    rk_buf_append(buf, text.data, fitting);
+    uint8_t *const data = buf->data;
+    for (size_t i = start, end = buf->size; i < end; i++) {
+        data[i] = data[i] < 0x20 || data[i] == 0x7f ? '?' : data[i];
     }
+    buf->overflowed |= fitting < text.size;
 }
 
 void output_escaped(FILE *file, struct rk_bytes text)

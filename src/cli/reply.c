@@ -1,22 +1,70 @@
 #include "cli/reply.h"
 
+#include <ctype.h>
 #include <string.h>
 
 #include "base/buf.h"
+#include "base/text/json_read.h"
 #include "cli/output.h"
 
 enum { STATUS_OK = 200 };
 
-/* Indexes go to 2^64 - 1 and jansson's integers do not, so that all numbers are read as reals. */
+/* Copies JSON, and adds a fraction to each integer that Jansson would reject. */
+static void large_integers_widen(struct rk_bytes text, struct rk_buf *ret)
+{
+    for (uint32_t at = 0, end = 1; at < text.size; at = end++) {
+        bool is_integer = isdigit(text.data[at]);
+        if (text.data[at] == '"') {
+            while (end < text.size && text.data[end] != '"') {
+                end += text.data[end] == '\\' ? 2 : 1;
+            }
+            end = end < text.size ? end + 1 : text.size;
+        } else if (is_integer) {
+            for (; end < text.size && memchr("0123456789.eE+-", text.data[end], 15); end++) {
+                is_integer = is_integer && isdigit(text.data[end]);
+            }
+        }
+        const struct rk_json_value token = {.kind = RK_JSON_NUMBER,
+                                            .text = {text.data + at, end - at}};
+        int64_t number = 0;
+        rk_buf_append(ret, token.text.data, token.text.size);
+        if (is_integer && rk_json_read_i64(&token, &number) != RK_OK) {
+            rk_buf_append_text(ret, ".0");
+        }
+    }
+}
+
+json_t *reply_load(struct rk_bytes text)
+{
+    const size_t flags = JSON_DECODE_ANY | JSON_ALLOW_NUL;
+    json_error_t error;
+    json_t *json = json_loadb((const char *)text.data, text.size, flags, &error);
+
+    if (json == NULL && json_error_code(&error) == json_error_numeric_overflow) {
+        struct rk_buf widened;
+        rk_buf_init(&widened, 2 * (size_t)text.size);
+        large_integers_widen(text, &widened);
+        json = json_loadb((const char *)widened.data, widened.size, flags, NULL);
+        rk_buf_done(&widened);
+    }
+    return json;
+}
+
+json_t *reply_load_document(struct rk_bytes text)
+{
+    json_t *json = reply_load(text);
+
+    if (json_is_array(json) || json_is_object(json)) {
+        return json;
+    }
+    json_decref(json);
+    return NULL;
+}
+
 json_t *reply_parse(const struct client_response *response)
 {
-    const struct rk_bytes body = rk_buf_bytes(&response->body);
-
-    if (response->status != STATUS_OK || body.size == 0) {
-        return NULL;
-    }
-    return json_loadb((const char *)body.data, body.size, JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL,
-                      NULL);
+    return response->status == STATUS_OK ? reply_load_document(rk_buf_bytes(&response->body))
+                                         : NULL;
 }
 
 struct rk_bytes reply_bytes(const json_t *object, const char *name)

@@ -11,8 +11,12 @@
 
 #include "cli/cli.h"
 
-/* Parses the body, with all numbers as reals. The caller owns the result. Returns NULL unless the response is a 200 with
- * a JSON array or object. */
+/* Parses any JSON value, or returns NULL. The caller owns the result. Integers stay integers, except those from 2^63, which
+ * Jansson can hold only as reals. A key's Flags can be that large, so read them with key_record.h. */
+json_t *reply_load(struct rk_bytes text);
+/* The same for an array or object. */
+json_t *reply_load_document(struct rk_bytes text);
+/* The same for the body of a response. Returns NULL unless its status is 200. */
 json_t *reply_parse(const struct client_response *response);
 
 /* Returns the exact bytes of a string field, borrowed from `object`. */
@@ -24,7 +28,7 @@ const char *reply_text(const json_t *object, const char *name);
 /* Copies a string field, made safe by output_append_safe(). A string that does not fit reads as "". */
 void reply_take_text(const json_t *object, const char *name, char *ret, size_t ret_size);
 
-/* Returns a numeric field. A number above 2^53 would be inexact, and reads as 0. */
+/* Returns a numeric field. A number above 2^53 reads as 0. */
 uint64_t reply_take_number(const json_t *object, const char *name);
 
 bool reply_is_true(const json_t *object, const char *name);

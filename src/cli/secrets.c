@@ -162,9 +162,7 @@ static bool app_mask(json_t *app)
 void secrets_mask_apps(struct call *call)
 {
     struct rk_buf *body = &call->response.body;
-    json_t *apps = call->cli->shows_secrets
-                       ? NULL
-                       : json_loadb((const char *)body->data, body->size, JSON_ALLOW_NUL, NULL);
+    json_t *apps = call->cli->shows_secrets ? NULL : reply_load(rk_buf_bytes(body));
     bool is_changed = app_mask(apps);
 
     for (size_t i = 0; i < json_array_size(apps); i++) {

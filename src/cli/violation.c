@@ -38,7 +38,7 @@ json_t *violation_parse(const struct client_response *response)
     if (response->status != HTTP_STATUS_UNPROCESSABLE_CONTENT || response->body.size == 0) {
         return NULL;
     }
-    json_t *violation = json_loadb((const char *)response->body.data, response->body.size, 0, NULL);
+    json_t *violation = reply_load(rk_buf_bytes(&response->body));
     if (!json_is_string(json_object_get(violation, "Rule"))) {
         json_decref(violation);
         return NULL;

@@ -1,12 +1,11 @@
 #include "cli/write_key.h"
 
 #include <inttypes.h>
-#include <jansson.h>
 #include <stdio.h>
-#include <strings.h>
 
 #include "base/clock.h"
 #include "base/net/local_proxy.h"
+#include "base/text/json_read.h"
 
 static bool starts_with(const char *text, const char *prefix)
 {
@@ -35,41 +34,57 @@ bool write_key_has_route(const char *target)
     return *prefix != NULL;
 }
 
-/* A node ignores the case of field names. */
-static bool op_only_reads(json_t *op)
+/* A node ignores the case of field names. If it finds several verbs, any of them may count. */
+static bool op_only_reads(const struct rk_json_value *op)
 {
-    bool reads = json_is_null(op);
+    enum { VERB_SIZE_MAX = 64 };
+    struct rk_json_value value;
+    struct rk_json_walk walk;
+    struct rk_bytes name;
+    struct rk_buf verb;
+    bool reads = false;
 
-    for (void *at = json_object_iter(op); at != NULL; at = json_object_iter_next(op, at)) {
-        const char *verb = json_string_value(json_object_iter_value(at));
-        if (strcasecmp(json_object_iter_key(at), "Verb") == 0) {
-            reads = starts_with(verb, "get") || starts_with(verb, "check-");
+    if (op->kind != RK_JSON_OBJECT) {
+        return op->kind == RK_JSON_NULL;
+    }
+    rk_buf_init(&verb, VERB_SIZE_MAX);
+    for (rk_json_walk_begin(&walk, op); rk_json_walk_member(&walk, &name, &value);) {
+        if (rk_json_name_is(name, "Verb")) {
+            rk_buf_reset(&verb);
+            reads = rk_json_read_text(&value, &verb) == RK_OK &&
+                    (rk_bytes_has_prefix(rk_buf_bytes(&verb), rk_bytes_of("get")) ||
+                     rk_bytes_has_prefix(rk_buf_bytes(&verb), rk_bytes_of("check-")));
             if (!reads) {
                 break;
             }
         }
     }
+    rk_buf_done(&verb);
     return reads;
 }
 
 bool write_key_is_needless(const char *target, struct rk_bytes body)
 {
-    if (!starts_with(target, "/v1/txn") || strcspn(target, "?") != strlen("/v1/txn")) {
+    struct rk_json_value value;
+    struct rk_json_fault fault;
+    struct rk_json_walk ops;
+    struct rk_json_walk kinds;
+    struct rk_bytes name;
+    bool only_reads = true;
+
+    if (!starts_with(target, "/v1/txn") || strcspn(target, "?") != strlen("/v1/txn") ||
+        rk_json_read(body, &value, &fault) != RK_OK || value.kind != RK_JSON_ARRAY) {
         return false;
     }
-    json_t *ops =
-        json_loadb((const char *)body.data, body.size,
-                   JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL | JSON_REJECT_DUPLICATES, NULL);
-    bool only_reads = json_is_array(ops);
-
-    for (size_t i = 0; only_reads && i < json_array_size(ops); i++) {
-        json_t *kinds = json_array_get(ops, i);
-        for (void *at = json_object_iter(kinds); at != NULL;
-             at = json_object_iter_next(kinds, at)) {
-            only_reads &= op_only_reads(json_object_iter_value(at));
+    for (rk_json_walk_begin(&ops, &value); only_reads && rk_json_walk_element(&ops, &value);) {
+        if (value.kind != RK_JSON_OBJECT) {
+            continue;
+        }
+        rk_json_walk_begin(&kinds, &value);
+        while (only_reads && rk_json_walk_member(&kinds, &name, &value)) {
+            only_reads = op_only_reads(&value);
         }
     }
-    json_decref(ops);
     return only_reads;
 }
 

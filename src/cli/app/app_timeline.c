@@ -93,23 +93,15 @@ void app_timeline_describe(const struct cli *cli, const json_t *app, struct rk_b
     client_clear_deadline();
 }
 
-/* call_json() reads every number as a real, so an integer would be printed with a fraction. */
-static json_t *body_parse(const struct call *call)
-{
-    const struct rk_buf *body = &call->response.body;
-
-    return json_loadb((const char *)body->data, body->size, JSON_ALLOW_NUL, NULL);
-}
-
 void app_timeline_attach(struct call *status)
 {
-    json_t *app = status->cli->json ? body_parse(status) : NULL;
+    json_t *app = status->cli->json ? reply_parse(&status->response) : NULL;
 
     if (json_is_object(json_object_get(app, "Rollout"))) {
         struct call call = call_begin(status->cli, "GET", "/v1/apps/timeline/",
                                       json_string_value(json_object_get(app, "Name")));
         client_set_deadline(rk_monotonic_ms() + APP_LEADER_TIMEOUT_MS);
-        json_t *timeline = call_send(&call) ? body_parse(&call) : NULL;
+        json_t *timeline = call_send(&call) ? reply_parse(&call.response) : NULL;
         if (json_object_set(app, "Wait", json_object_get(timeline, "Wait")) == 0) {
             char *text = json_dumps(app, JSON_COMPACT);
             rk_buf_reset(&status->response.body);

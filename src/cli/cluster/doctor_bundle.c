@@ -18,15 +18,6 @@ enum { FORMAT = 1, TIMEOUT_MS = 5000, INDENT = 2 };
 /* These functions return a new reference, or NULL if the response is not what the route should send. */
 typedef json_t *part_reader(struct rk_bytes body);
 
-static json_t *document_read(struct rk_bytes body)
-{
-    const char *text = (const char *)body.data;
-    json_t *document = json_loadb(text, body.size, 0, NULL);
-
-    /* Jansson rejects integers from 2^63. */
-    return document != NULL ? document : json_loadb(text, body.size, JSON_DECODE_INT_AS_REAL, NULL);
-}
-
 static void tokens_redact(const json_t *clients)
 {
     for (size_t i = 0; i < json_array_size(clients); i++) {
@@ -37,7 +28,7 @@ static void tokens_redact(const json_t *clients)
 
 static json_t *clients_read(struct rk_bytes body)
 {
-    json_t *object = document_read(body);
+    json_t *object = reply_load_document(body);
 
     tokens_redact(json_object_get(object, "clients"));
     tokens_redact(json_object_get(object, "shortages"));
@@ -97,13 +88,13 @@ static const struct part {
     const char *path;
     part_reader *read;
 } parts[] = {
-    {"status", "/v1/status/node", document_read},
-    {"membership", "/v1/cluster/members", document_read},
-    {"settings", "/v1/status/settings", document_read},
-    {"stages", "/v1/status/stages", document_read},
+    {"status", "/v1/status/node", reply_load_document},
+    {"membership", "/v1/cluster/members", reply_load_document},
+    {"settings", "/v1/status/settings", reply_load_document},
+    {"stages", "/v1/status/stages", reply_load_document},
     {"clients", "/v1/status/clients", clients_read},
     {"metrics", "/metrics", metrics_read},
-    {"log", "/v1/status/log", document_read},
+    {"log", "/v1/status/log", reply_load_document},
 };
 
 /* --- collecting --- */

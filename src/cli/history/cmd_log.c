@@ -31,10 +31,7 @@ static bool page_read(struct call *call, const struct args *args, const char *si
     if (!call_send(call)) {
         return false;
     }
-    /* Unlike call_json(), this keeps integers as integers for --json. */
-    call->json = json_loadb((const char *)call->response.body.data, call->response.body.size,
-                            JSON_ALLOW_NUL, NULL);
-    return json_is_array(json_object_get(call->json, "Events"));
+    return json_is_array(json_object_get(call_json(call), "Events"));
 }
 
 static enum cli_exit read_failed(const struct call *call)

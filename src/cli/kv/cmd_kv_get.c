@@ -1,10 +1,8 @@
 /* raftkv kv get: prints one value, or a line for each key under a prefix. */
-#include <jansson.h>
-
 #include "base/net/http_status.h"
 #include "cli/call.h"
 #include "cli/entry.h"
-#include "cli/kv/kv_file.h"
+#include "cli/key_record.h"
 #include "cli/output.h"
 #include "cli/readable.h"
 #include "cli/terminal.h"
@@ -15,43 +13,34 @@ static bool lacks_line_end(struct rk_bytes value)
     return terminal_is_output() && (value.size == 0 || value.data[value.size - 1] != '\n');
 }
 
-static bool entry_print(void *context, struct rk_bytes element)
-{
-    const struct cli *cli = context;
-    struct rk_buf line;
-    /* Numbers are read as reals, because flags may exceed the range of jansson's integers. */
-    json_t *object = json_loadb((const char *)element.data, element.size,
-                                JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL, NULL);
-
-    if (!json_is_object(object)) {
-        json_decref(object);
-        return false;
-    }
-    rk_buf_init(&line, ENTRY_LINE_SIZE_MAX);
-    entry_append_text(&line, object, "Key");
-    entry_append_value(&line, object);
-    rk_buf_append_byte(&line, '\n');
-    output_bytes(cli->out,
-                 (struct rk_bytes){.data = line.data + 1, .size = (uint32_t)line.size - 1});
-    rk_buf_done(&line);
-    json_decref(object);
-    return true;
-}
-
 /* Prints each key and its value, separated by a tab. */
 static enum cli_exit tree_print(const struct cli *cli, struct rk_bytes listing)
 {
-    struct kv_split split;
+    struct key_list list;
+    struct key_record record;
+    struct rk_buf name;
+    struct rk_buf line;
 
-    kv_split_init(&split);
-    split.on_element = entry_print;
-    split.context = (void *)(uintptr_t)cli; /* entry_print() does not modify it */
-    const bool is_whole = kv_split_take(&split, listing) && split.is_closed;
-    kv_split_done(&split);
-    if (!is_whole) {
-        return cli_fail(cli, CLI_REFUSED, "the response is not a list of entries");
+    key_list_init(&list, listing);
+    rk_buf_init(&name, ENTRY_LINE_SIZE_MAX);
+    rk_buf_init(&line, ENTRY_LINE_SIZE_MAX);
+    while (key_list_next(&list, &record)) {
+        rk_buf_reset(&name);
+        rk_buf_reset(&line);
+        const bool has_name = rk_json_read_text(&list.decoder.shown_key, &name) == RK_OK;
+        output_append_safe(&line, has_name ? rk_buf_bytes(&name) : record.key);
+        if (list.decoder.has_value) {
+            rk_buf_append_byte(&line, '\t');
+            output_append_safe(&line, record.value);
+        }
+        rk_buf_append_byte(&line, '\n');
+        output_bytes(cli->out, rk_buf_bytes(&line));
     }
-    return CLI_DONE;
+    rk_buf_done(&line);
+    rk_buf_done(&name);
+    key_list_done(&list);
+    return list.is_invalid ? cli_fail(cli, CLI_REFUSED, "the response is not a list of entries")
+                           : CLI_DONE;
 }
 
 static enum cli_exit get_answer(const struct cli *cli, const struct args *args,

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "base/heap.h"
-#include "base/text/json_read.h"
 #include "cli/output.h"
 
 enum { FILE_NAME_SIZE_MAX = 255 };
@@ -180,27 +179,18 @@ bool key_fetch(struct call *call)
 
 static bool entry_take(struct key_set *set, const struct call *call)
 {
-    const struct rk_bytes body = rk_buf_bytes(&call->response.body);
-    struct rk_json_value list;
-    struct rk_json_value entry = {.kind = RK_JSON_NULL};
-    struct rk_json_fault fault;
-    struct key_decoder decoder;
+    struct key_list list;
     struct key_record record;
 
-    if (rk_json_read(body, &list, &fault) == RK_OK && list.kind == RK_JSON_ARRAY) {
-        struct rk_json_walk walk;
-        rk_json_walk_begin(&walk, &list);
-        (void)rk_json_walk_element(&walk, &entry);
-    }
-    key_decoder_init(&decoder, (size_t)body.size + 1);
-    bool is_taken = entry.kind == RK_JSON_OBJECT && key_decode(&decoder, entry.text, &record);
+    key_list_init(&list, rk_buf_bytes(&call->response.body));
+    bool is_taken = key_list_next(&list, &record);
     if (is_taken) {
         record.key = rk_bytes_of(call->name);
         is_taken = key_set_add(set, &record, "");
     } else {
         cli_note(call->cli, "the response is not a list of entries");
     }
-    key_decoder_done(&decoder);
+    key_list_done(&list);
     return is_taken;
 }
 

@@ -14,7 +14,7 @@
 #include "base/text/parse.h"
 #include "cli/backoff.h"
 #include "cli/classify.h"
-#include "cli/kv/kv_file.h"
+#include "cli/key_record.h"
 #include "cli/own_host.h"
 #include "cli/reply.h"
 
@@ -181,27 +181,27 @@ static enum lock_answer content_take(struct lock *lock)
 {
     const struct client_response *answer = &lock->call.response;
     struct lock_content *content = &lock->content;
-    struct kv_file file;
-    struct kv_file_entry entry;
-    bool has = false;
+    struct key_list list;
+    struct key_record entry = {.modify_index = 0};
 
     rk_buf_reset(&content->value);
     content->flags = 0;
-    content->index = reply_take_number(json_array_get(call_json(&lock->call), 0), "ModifyIndex");
+    content->index = 0;
     content->is_known = false;
     if (client_is_key_missing(answer)) {
         return LOCK_YES;
     }
-    if (content->index == 0) {
-        return answer->status == HTTP_STATUS_OK ? LOCK_UNCLEAR : answer_of(answer);
+    if (answer->status != HTTP_STATUS_OK) {
+        return answer_of(answer);
     }
-    content->is_known = kv_file_begin(&file, rk_buf_bytes(&answer->body)) == RK_OK &&
-                        kv_file_next(&file, &entry, &has) == RK_OK && has;
+    key_list_init(&list, rk_buf_bytes(&answer->body));
+    content->is_known = key_list_next(&list, &entry) && entry.modify_index != 0;
     if (content->is_known) {
         rk_buf_append(&content->value, entry.value.data, entry.value.size);
         content->flags = entry.flags;
+        content->index = entry.modify_index;
     }
-    kv_file_done(&file);
+    key_list_done(&list);
     return content->is_known ? LOCK_YES : LOCK_UNCLEAR;
 }
 

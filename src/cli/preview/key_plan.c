@@ -167,15 +167,12 @@ static bool page_fetch(struct inquiry *it, size_t start, size_t count)
     call_next(call, "POST", "/v1/apps/preview", NULL);
     call->request.body = rk_buf_bytes(&body);
     const bool is_ok = !body.overflowed && call_send(call);
-    if (is_ok) {
-        /* Unlike call_json(), this keeps the integers that --json prints. */
-        call->json = json_loadb((const char *)response->body.data, response->body.size,
-                                JSON_ALLOW_NUL, NULL);
-    } else if (body.overflowed) {
+    if (body.overflowed) {
         response->status = HTTP_STATUS_CONTENT_TOO_LARGE;
     }
     rk_buf_done(&body);
-    return is_ok && (count == 0 || reply_take_number(call->json, "Examined") > 0);
+    const json_t *result = is_ok ? call_json(call) : NULL;
+    return is_ok && (count == 0 || reply_take_number(result, "Examined") > 0);
 }
 
 /* Sends at least one request, because the response also has the server's limits. */

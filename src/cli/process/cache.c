@@ -7,12 +7,13 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/heap.h"
 #include "base/limits.h"
 #include "cli/output.h"
 #include "cli/reply.h"
 #include "cli/staged_file.h"
 
-enum { MAGIC_SIZE = 32 };
+enum { MAGIC_SIZE = 32, FILE_SIZE_MAX = 1 << 30 };
 
 /* The source is stored percent-encoded, because it need not be UTF-8. */
 static void source_encode(const struct cache *cache, struct rk_buf *encoded)
@@ -107,7 +108,13 @@ static const char *file_parse(const struct cache_kind *kind, FILE *file, json_t 
     }
     const int64_t age_s = (int64_t)(rk_wall_ms() / 1000) - info.st_mtime;
     *ret_age_s = age_s > 0 ? (uint64_t)age_s : 0;
-    *ret = json_loadf(file, JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL, NULL);
+    if (info.st_size > FILE_SIZE_MAX) {
+        return kind->corrupt;
+    }
+    uint8_t *text = rk_heap_alloc((size_t)info.st_size + 1);
+    *ret =
+        reply_load((struct rk_bytes){text, (uint32_t)fread(text, 1, (size_t)info.st_size, file)});
+    rk_heap_free(text);
     const json_t *data = json_object_get(*ret, kind->data_field);
     if (json_number_value(json_object_get(*ret, kind->magic)) != 1 ||
         !json_is_string(json_object_get(*ret, kind->source_field)) || data == NULL ||

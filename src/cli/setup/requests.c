@@ -76,8 +76,7 @@ json_t *requests_fetch(struct site *site, const char *method, const char *path, 
 
     if (send_patiently(site, &call, body)) {
         response = call.response.status == HTTP_STATUS_OK
-                       ? json_loadb((const char *)call.response.body.data, call.response.body.size,
-                                    JSON_DECODE_ANY | JSON_DECODE_INT_AS_REAL, NULL)
+                       ? reply_load(rk_buf_bytes(&call.response.body))
                        : NULL;
         if (response == NULL) {
             (void)call_refused(&call);

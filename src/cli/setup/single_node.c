@@ -10,6 +10,7 @@
 #include "backup/data_look.h"
 #include "base/array.h"
 #include "base/equal.h"
+#include "cli/reply.h"
 #include "cli/settings_text.h"
 #include "cli/setup/node_process.h"
 #include "cli/setup/requests.h"
@@ -83,7 +84,7 @@ static const char *view_judge(const char *view)
     }
     const enum rk_status status = data_look(view, out, message, MESSAGE_SIZE);
     (void)fclose(out);
-    json_t *report = json_loadb(text, size, JSON_DECODE_INT_AS_REAL | JSON_ALLOW_NUL, NULL);
+    json_t *report = reply_load((struct rk_bytes){(const uint8_t *)text, (uint32_t)size});
     const char *reason =
         status == RK_OK ? report_judge(report) : "its Raft log is encrypted or cannot be read";
     json_decref(report);

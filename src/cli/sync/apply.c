@@ -217,10 +217,7 @@ static void origin_report(const struct cli *cli, struct batch batch, const json_
 static void cause_report(const struct cli *cli, struct batch batch,
                          const struct client_response *response)
 {
-    const struct rk_bytes body = rk_buf_bytes(&response->body);
-    json_t *reply = body.size > 0 ? json_loadb((const char *)body.data, body.size,
-                                               JSON_DECODE_INT_AS_REAL, NULL)
-                                  : NULL;
+    json_t *reply = reply_load(rk_buf_bytes(&response->body));
     const json_t *errors = json_object_get(reply, "Errors");
 
     if (response->status == HTTP_STATUS_CONFLICT && json_array_size(errors) > 0) {
