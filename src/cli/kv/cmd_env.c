@@ -65,7 +65,7 @@ static void cache_follow_cluster(struct env *env)
 /* Makes the latest variables those of the command, if they pass validation. */
 static bool settings_accept(struct env *env)
 {
-    const bool is_empty = json_array_size(env->keys.entries) == 0;
+    const bool is_empty = json_array_size(listing_watch_entries(&env->keys)) == 0;
     const bool lacks_keys =
         !args_has(env->args, ARGS_NO_REQUIRE_KEYS) && json_object_size(env->latest.by_name) == 0;
 
@@ -87,7 +87,7 @@ static bool settings_accept(struct env *env)
 /* Whether the keys yield variables that are neither in use nor were just rejected. */
 static bool settings_are_new(struct env *env)
 {
-    return variables_take(&env->latest, env->keys.entries) &&
+    return variables_take(&env->latest, listing_watch_entries(&env->keys)) &&
            !json_equal(env->latest.by_name, env->accepted.by_name);
 }
 
@@ -125,7 +125,7 @@ static bool splay_wait(struct env *env)
     while (command_continues(env) && env->keys.changes > 0) { /* debounce a further change */
         (void)listing_watch_next(&env->keys);
     }
-    (void)variables_take(&env->latest, env->keys.entries);
+    (void)variables_take(&env->latest, listing_watch_entries(&env->keys));
     return command_continues(env) && !json_equal(env->latest.by_name, env->accepted.by_name);
 }
 
@@ -219,7 +219,7 @@ static int keys_begin(struct env *env)
 
 static int first_settings_run(struct env *env)
 {
-    (void)variables_take(&env->latest, env->keys.entries);
+    (void)variables_take(&env->latest, listing_watch_entries(&env->keys));
     if (settings_accept(env)) {
         return command_keep(env);
     }

@@ -7,12 +7,14 @@
 #include "base/equal.h"
 #include "base/min.h"
 #include "base/net/http_status.h"
+#include "base/text/json_check.h"
 #include "base/text/parse.h"
 #include "base/text/slice.h"
 #include "cli/advice.h"
 #include "cli/backoff.h"
 #include "cli/first_read.h"
 #include "cli/readable.h"
+#include "cli/reply.h"
 #include "cli/url.h"
 
 enum {
@@ -22,6 +24,7 @@ enum {
     POLL_MS = 1000, /* for several prefixes */
     PASSES_MAX = 5,
     RETRY_MS = 500,
+    DEPTH_MAX = 256, /* Consul does not limit the nesting of a proxy's configuration */
     LISTING_SIZE_MAX = 64 << 20,
 };
 
@@ -274,24 +277,49 @@ static bool is_denied_by_other_cluster(const struct listing_watch *watch, const 
 
 enum update { UPDATE_TAKEN, UPDATE_OUTDATED, UPDATE_FAILED };
 
-/* Decodes integers as reals, because Flags may overflow jansson's integer type. */
+json_t *listing_watch_entries(struct listing_watch *watch)
+{
+    if (watch->entries == NULL && watch->listing.size > 0) {
+        watch->entries = reply_load(rk_buf_bytes(&watch->listing));
+    }
+    return watch->entries;
+}
+
+/* Whether `text` may replace the listing, although it could lack entries that nobody deleted. */
+static enum update losses_check(struct listing_watch *watch, struct rk_bytes text)
+{
+    const json_t *kept = listing_watch_entries(watch);
+    json_t *entries = json_array_size(kept) > 0 ? reply_load(text) : NULL;
+    enum update update = UPDATE_TAKEN;
+
+    watch->is_foreign = would_lose(watch, kept, watch->cluster, entries);
+    if (watch->is_foreign) {
+        update = UPDATE_FAILED;
+    } else if (may_hide_more(watch) && !missing_are_deleted(watch, entries)) {
+        update = watch->answer.status == HTTP_STATUS_OK ? UPDATE_OUTDATED : UPDATE_FAILED;
+    }
+    json_decref(entries);
+    return update;
+}
+
+/* Building a tree would be most of the work for a change, so that is left to those who need one. */
 static enum update listing_replace(struct listing_watch *watch, struct rk_bytes text)
 {
-    json_t *entries = json_loadb((const char *)text.data, text.size,
-                                 JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL, NULL);
+    const bool is_same_cluster =
+        watch->answer.cluster[0] != '\0' && strcmp(watch->answer.cluster, watch->cluster) == 0;
+    struct rk_json_fault fault;
+    struct rk_bytes value;
 
-    watch->is_foreign =
-        json_is_array(entries) && would_lose(watch, watch->entries, watch->cluster, entries);
-    if (!json_is_array(entries) || watch->is_foreign) {
-        json_decref(entries);
+    if (rk_json_check(text, DEPTH_MAX, &value, &fault) != RK_OK || text_trim(text).data[0] != '[') {
         return UPDATE_FAILED;
     }
-    if (may_hide_more(watch) && !missing_are_deleted(watch, entries)) {
-        json_decref(entries);
-        return watch->answer.status == HTTP_STATUS_OK ? UPDATE_OUTDATED : UPDATE_FAILED;
+    const enum update update =
+        is_same_cluster && !may_hide_more(watch) ? UPDATE_TAKEN : losses_check(watch, text);
+    if (update != UPDATE_TAKEN) {
+        return update;
     }
     json_decref(watch->entries);
-    watch->entries = entries;
+    watch->entries = NULL;
     rk_buf_reset(&watch->listing);
     rk_buf_append(&watch->listing, text.data, text.size);
     watch->changes++;
@@ -396,11 +424,13 @@ bool listing_watch_is_outage(const struct listing_watch *watch)
     return client_may_pass(&watch->answer) && watch->answer.node[0] != '\0';
 }
 
-bool listing_watch_is_foreign(const struct listing_watch *watch, const json_t *entries,
+bool listing_watch_is_foreign(struct listing_watch *watch, const json_t *entries,
                               const char *cluster)
 {
-    return watch->entries != NULL ? would_lose(watch, entries, cluster, watch->entries)
-                                  : is_denied_by_other_cluster(watch, cluster);
+    const json_t *now = listing_watch_entries(watch);
+
+    return now != NULL ? would_lose(watch, entries, cluster, now)
+                       : is_denied_by_other_cluster(watch, cluster);
 }
 
 void listing_watch_assume(struct listing_watch *watch, json_t *entries, const char *cluster)

@@ -34,7 +34,7 @@ struct listing_watch {
     uint64_t debounce_ms;
     uint64_t timeout_ms;                  /* timeout for the first listing */
     struct rk_buf listing;                /* the latest listing, as a raw JSON array */
-    json_t *entries;                      /* the same, parsed */
+    json_t *entries;                      /* read it with listing_watch_entries() */
     uint64_t index;                       /* index of that listing */
     struct client_readable readable;      /* X-Raftkv-Readable of that listing */
     char cluster[CLIENT_CLUSTER_ID_SIZE]; /* cluster ID of that listing; "" if unknown */
@@ -62,12 +62,15 @@ void listing_watch_done(struct listing_watch *watch);
  * CLI_DONE, or an exit status: CLI_REFUSED after printing an error, or the status for a signal. */
 int listing_watch_begin(struct listing_watch *watch);
 
+/* Returns the latest listing, parsed, or NULL if there is none. The watch owns it. */
+json_t *listing_watch_entries(struct listing_watch *watch);
+
 /* Whether listing_watch_begin() failed because no node could serve, and not because one refused the request. */
 bool listing_watch_is_outage(const struct listing_watch *watch);
 
 /* After listing_watch_begin(): whether a cluster other than `cluster` ("": unknown) responded, and either has none
  * of `entries` or rejected the token. */
-bool listing_watch_is_foreign(const struct listing_watch *watch, const json_t *entries,
+bool listing_watch_is_foreign(struct listing_watch *watch, const json_t *entries,
                               const char *cluster);
 
 /* After an outage or a foreign response, continues as if `entries` came from `cluster`. Takes a reference. */

@@ -7,8 +7,11 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/equal.h"
 #include "base/limits.h"
 #include "base/min.h"
+#include "base/text/json_read.h"
+#include "base/text/slice.h"
 
 enum {
     BACKOFF_MIN_MS = 1000,
@@ -19,10 +22,10 @@ enum {
 
 struct handler {
     struct listing_watch *watch;
-    uint64_t timeout_ms; /* timeout of one run; 0: none */
-    json_t *handled;     /* instances_essence() of the last run's listing */
-    uint64_t backoff_ms; /* 0: the last run succeeded */
-    uint64_t retry_ms;   /* when a failed run is repeated; UINT64_MAX: never */
+    uint64_t timeout_ms;   /* timeout of one run; 0: none */
+    struct rk_buf handled; /* essence_take() of the last run's listing */
+    uint64_t backoff_ms;   /* 0: the last run succeeded */
+    uint64_t retry_ms;     /* when a failed run is repeated; UINT64_MAX: never */
 };
 
 /* Uses a memfd, as a pipe would block if the command did not read it. Reports errors and returns -1. */
@@ -50,23 +53,62 @@ static void index_export(uint64_t index)
     (void)setenv("RAFTKV_INDEX", text, 1);
 }
 
-/* The instances without the fields that change while an instance stays the same. The output of a check
+/* Appends the fields of a node, a service or a check that stay the same while the instance does. The output of a check
  * may differ in every run, which is no reason to reload a proxy. */
-static json_t *instances_essence(const json_t *entries)
+static void stable_append(const struct rk_json_value *object, bool is_check, struct rk_buf *ret)
 {
-    json_t *instances = json_deep_copy(entries);
+    struct rk_json_value value;
+    struct rk_json_walk walk;
+    struct rk_bytes name;
 
-    for (size_t i = 0; i < json_array_size(instances); i++) {
-        json_t *instance = json_array_get(instances, i);
-        const json_t *checks = json_object_get(instance, "Checks");
-        for (size_t j = 0; j < json_array_size(checks); j++) {
-            (void)json_object_del(json_array_get(checks, j), "Output");
-            (void)json_object_del(json_array_get(checks, j), "ModifyIndex");
-        }
-        (void)json_object_del(json_object_get(instance, "Node"), "ModifyIndex");
-        (void)json_object_del(json_object_get(instance, "Service"), "ModifyIndex");
+    if (object->kind != RK_JSON_OBJECT) {
+        rk_buf_append(ret, object->text.data, object->text.size);
+        return;
     }
-    return instances;
+    for (rk_json_walk_begin(&walk, object); rk_json_walk_member(&walk, &name, &value);) {
+        if (!rk_bytes_equal(name, rk_bytes_of("\"ModifyIndex\"")) &&
+            !(is_check && rk_bytes_equal(name, rk_bytes_of("\"Output\"")))) {
+            rk_buf_append(ret, name.data, (size_t)(value.text.data - name.data) + value.text.size);
+        }
+    }
+    rk_buf_append_byte(ret, '}');
+}
+
+static void instance_append(const struct rk_json_value *instance, struct rk_buf *ret)
+{
+    struct rk_json_value value;
+    struct rk_json_walk parts;
+    struct rk_json_walk checks;
+    struct rk_bytes name;
+
+    for (rk_json_walk_begin(&parts, instance); rk_json_walk_member(&parts, &name, &value);) {
+        rk_buf_append(ret, name.data, name.size);
+        if (value.kind != RK_JSON_ARRAY) {
+            stable_append(&value, false, ret);
+            continue;
+        }
+        for (rk_json_walk_begin(&checks, &value); rk_json_walk_element(&checks, &value);) {
+            stable_append(&value, true, ret);
+        }
+    }
+}
+
+/* Initializes `ret` with a text that changes only if the instances of a service do. */
+static void essence_take(const struct listing_watch *watch, struct rk_buf *ret)
+{
+    struct rk_json_value value = {.kind = RK_JSON_ARRAY};
+    struct rk_json_walk walk;
+
+    rk_buf_init(ret, watch->listing.size);
+    if (!watch->source.is_of_service) {
+        return;
+    }
+    value.text = text_trim(rk_buf_bytes(&watch->listing));
+    for (rk_json_walk_begin(&walk, &value); rk_json_walk_element(&walk, &value);) {
+        if (value.kind == RK_JSON_OBJECT) {
+            instance_append(&value, ret);
+        }
+    }
 }
 
 int watch_command_run(struct child *child, struct rk_bytes input, uint64_t timeout_ms)
@@ -104,8 +146,8 @@ static void run_record(struct handler *handler, int status)
     const struct child *child = watch->child;
     char outcome[32] = "timed out";
 
-    json_decref(handler->handled);
-    handler->handled = watch->source.is_of_service ? instances_essence(watch->entries) : NULL;
+    rk_buf_done(&handler->handled);
+    essence_take(watch, &handler->handled);
     if (status == 0 || child->signal != 0) {
         handler->backoff_ms = 0;
         handler->retry_ms = UINT64_MAX;
@@ -128,9 +170,10 @@ static bool needs_run(const struct handler *handler)
     if (!handler->watch->source.is_of_service) {
         return true;
     }
-    json_t *now = instances_essence(handler->watch->entries);
-    const bool differs = !json_equal(now, handler->handled);
-    json_decref(now);
+    struct rk_buf now;
+    essence_take(handler->watch, &now);
+    const bool differs = !rk_bytes_equal(rk_buf_bytes(&now), rk_buf_bytes(&handler->handled));
+    rk_buf_done(&now);
     return differs;
 }
 
@@ -165,7 +208,7 @@ static int changes_follow(struct listing_watch *watch, const struct args *args)
             run_record(&handler, command_run(&handler));
         }
     }
-    json_decref(handler.handled);
+    rk_buf_done(&handler.handled);
     return watch->has_ended ? (int)cli_refused(child->cli, child->command.what, &watch->answer)
                             : child_signal_status(child);
 }
