@@ -18,6 +18,7 @@ struct search {
     const struct cli *cli;
     const struct args *args;
     struct regexp *regexp;
+    struct rk_bytes word; /* the pattern, if it matches only itself; else empty */
     struct secrets secrets;
     uint64_t matches_count;
 };
@@ -82,28 +83,59 @@ static struct rk_bytes line_take(struct rk_bytes *rest)
     return line;
 }
 
+/* Removes the lines before the first one that contains the word, and counts them. Returns false if there is none. */
+static bool word_seek(struct rk_bytes word, struct rk_bytes *rest, uint32_t *line)
+{
+    const uint8_t *found =
+        rest->size > 0 ? memmem(rest->data, rest->size, word.data, word.size) : NULL;
+
+    for (struct rk_bytes next = *rest; found != NULL; ++*line) {
+        const struct rk_bytes text = line_take(&next);
+        if (found < text.data + text.size) {
+            break;
+        }
+        *rest = next;
+    }
+    return found != NULL;
+}
+
 static bool on_key(void *context, const struct key_record *record)
 {
     struct search *search = context;
-    const bool is_secret = secrets_hide(&search->secrets, record->key);
-    const bool has_lines =
-        !is_secret && !args_has(search->args, ARGS_KEYS_ONLY) && rk_utf8_is_text(record->value);
+    const bool is_word = search->word.size > 0;
+    struct match match = {.key = record->key,
+                          .is_secret = secrets_hide(&search->secrets, record->key)};
     struct rk_bytes rest = record->value;
 
-    for (uint32_t line = 1; line == 1 || rest.size > 0; line++) {
-        const struct match match = {.key = record->key,
-                                    .line = has_lines ? line : 0,
-                                    .text = line_take(&rest),
-                                    .is_secret = is_secret};
-        if (regexp_matches(search->regexp, match.text)) {
-            (search->args->json ? match_print_json : match_print)(search, &match);
-            search->matches_count++;
-            if (!has_lines) {
-                break;
-            }
+    for (uint32_t line = 1;
+         is_word ? word_seek(search->word, &rest, &line) : line == 1 || rest.size > 0; line++) {
+        match.text = line_take(&rest);
+        if (!is_word && !regexp_matches(search->regexp, match.text)) {
+            continue;
+        }
+        const bool has_lines =
+            match.line > 0 || (!match.is_secret && !args_has(search->args, ARGS_KEYS_ONLY) &&
+                               rk_utf8_is_text(record->value));
+        match.line = has_lines ? line : 0;
+        (search->args->json ? match_print_json : match_print)(search, &match);
+        search->matches_count++;
+        if (!has_lines) {
+            break;
         }
     }
     return ferror(search->cli->out) == 0;
+}
+
+static struct rk_bytes word_of(const struct args *args)
+{
+    const struct rk_bytes pattern = rk_bytes_of(args_operand(args, 0));
+    bool is_word = !args_has(args, ARGS_IGNORE_CASE);
+
+    for (uint32_t i = 0; is_word && i < pattern.size; i++) {
+        const uint8_t byte = pattern.data[i];
+        is_word = byte >= ' ' && byte <= '~' && strchr("\\.+*?()|[]{}^$", byte) == NULL;
+    }
+    return is_word ? pattern : (struct rk_bytes){.size = 0};
 }
 
 static struct regexp *pattern_compile(const struct cli *cli, const struct args *args)
@@ -122,7 +154,8 @@ static struct regexp *pattern_compile(const struct cli *cli, const struct args *
 
 enum cli_exit cmd_kv_grep(struct cli *cli, const struct args *args)
 {
-    struct search search = {.cli = cli, .args = args, .regexp = pattern_compile(cli, args)};
+    struct search search = {
+        .cli = cli, .args = args, .regexp = pattern_compile(cli, args), .word = word_of(args)};
     struct key_source source = {.prefix = args_operand(args, 1),
                                 .on_key = on_key,
                                 .context = &search,
