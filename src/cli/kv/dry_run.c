@@ -7,7 +7,6 @@
 #include "base/net/http_status.h"
 #include "base/text/lock_advice.h"
 #include "base/text/parse.h"
-#include "cli/kv/kv_file.h"
 #include "cli/kv/kv_write.h"
 #include "cli/kv/plan.h"
 #include "cli/preview/key_plan.h"
@@ -371,23 +370,20 @@ enum cli_exit dry_run_delete(const struct cli *cli, const struct args *args, con
 
 /* -- imports -- */
 
-static bool file_read(struct dry_run *run, struct rk_bytes document)
+static bool writes_add(struct dry_run *run, const struct kv_file *file)
 {
-    struct kv_file file;
-    struct kv_file_entry entry;
-    bool has = kv_file_begin(&file, document) == RK_OK;
     bool fits = true;
 
-    while (fits && has && kv_file_next(&file, &entry, &has) == RK_OK && has) {
-        const struct key_record record = {.key = entry.stored_key,
-                                          .value = entry.value,
-                                          .flags = entry.flags,
-                                          .has_ttl = entry.ttl_ms > 0};
+    for (uint32_t i = 0; fits && i < file->count; i++) {
+        const struct kv_file_entry *entry = &file->entries[i];
+        const struct key_record record = {.key = entry->stored_key,
+                                          .value = entry->value,
+                                          .flags = entry->flags,
+                                          .has_ttl = entry->ttl_ms > 0};
         char origin[24]; /* sorts the writes to one key in the order of the file */
-        (void)snprintf(origin, sizeof(origin), "%010llu", (unsigned long long)file.number);
+        (void)snprintf(origin, sizeof(origin), "%010u", i + 1);
         fits = key_add(run, &run->writes, &record, origin);
     }
-    kv_file_done(&file);
     key_set_sort(&run->writes);
     return fits;
 }
@@ -435,13 +431,13 @@ static bool unlisted_keys_are_readable(const struct dry_run *run)
 }
 
 enum cli_exit dry_run_import(const struct cli *cli, const struct args *args,
-                             struct rk_bytes document)
+                             const struct kv_file *file)
 {
     char prefix[RK_KEY_SIZE_MAX + 1] = "";
     struct dry_run run = {.cli = cli, .args = args, .scope = prefix, .is_prefix = true};
     struct key_source source = {
         .prefix = prefix, .progress = "reading", .on_key = on_live_key, .context = &run};
-    bool is_ready = file_read(&run, document);
+    bool is_ready = writes_add(&run, file);
 
     if (is_ready && run.writes.count > 0) {
         common_prefix(&run.writes, prefix);

@@ -11,6 +11,7 @@
 #define RK_CLI_KV_DRY_RUN_H
 
 #include "cli/cli.h"
+#include "cli/kv/kv_file.h"
 #include "settings/value.h"
 
 enum cli_exit dry_run_put(const struct cli *cli, const struct args *args, struct rk_bytes value);
@@ -22,8 +23,8 @@ void dry_run_patch_fail(const struct cli *cli, const struct args *args,
                         struct schema_violation *violation);
 enum cli_exit dry_run_delete(const struct cli *cli, const struct args *args, const char *name,
                              bool is_prefix);
-/* `document` is a valid file of keys (kv_file.h). */
+
 enum cli_exit dry_run_import(const struct cli *cli, const struct args *args,
-                             struct rk_bytes document);
+                             const struct kv_file *file);
 
 #endif

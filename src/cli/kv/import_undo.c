@@ -9,16 +9,14 @@
 #include "cli/kv/kv_batch.h"
 #include "cli/progress.h"
 
-void import_undo_scope(struct kv_file *file, char ret[static RK_KEY_SIZE_MAX + 1])
+void import_undo_scope(const struct kv_file *file, char ret[static RK_KEY_SIZE_MAX + 1])
 {
-    const struct kv_file_position start = kv_file_tell(file);
     struct rk_bytes scope = {.data = (const uint8_t *)ret};
-    struct kv_file_entry entry;
     bool is_one_key = true;
 
-    for (bool has = true; kv_file_next(file, &entry, &has) == RK_OK && has;) {
-        const struct rk_bytes key = entry.stored_key;
-        if (file->number == start.number + 1) {
+    for (uint32_t i = 0; i < file->count; i++) {
+        const struct rk_bytes key = file->entries[i].stored_key;
+        if (i == 0) {
             rk_bytes_copy((uint8_t *)ret, key);
             scope.size = key.size;
         }
@@ -33,7 +31,6 @@ void import_undo_scope(struct kv_file *file, char ret[static RK_KEY_SIZE_MAX + 1
         is_one_key = false;
     }
     ret[scope.size] = '\0';
-    kv_file_seek(file, start);
 }
 
 /* The response has one result for each of the next entries. Returns how many it could compare. */
@@ -45,10 +42,8 @@ static uint32_t results_compare(struct kv_file *file, struct rk_bytes body, stru
     struct rk_json_fault fault;
     struct rk_json_walk walk;
     struct key_decoder decoder;
-    struct kv_file_entry entry;
     struct key_record live;
     uint32_t count = 0;
-    bool has = true;
 
     if (rk_json_read(body, &value, &fault) != RK_OK || value.kind != RK_JSON_OBJECT) {
         return 0;
@@ -62,9 +57,10 @@ static uint32_t results_compare(struct kv_file *file, struct rk_bytes body, stru
     for (; rk_json_walk_element(&walk, &value) && value.kind == RK_JSON_OBJECT; count++) {
         rk_json_pick(&value, (const char *const[]){"KV"}, 1, &member);
         if (member.kind != RK_JSON_OBJECT || !key_decode(&decoder, member.text, &live) ||
-            kv_file_next(file, &entry, &has) != RK_OK || !has) {
+            file->next == file->count) {
             break;
         }
+        const struct kv_file_entry entry = file->entries[file->next++];
         if (live.is_locked &&
             !key_set_add(locks, &(struct key_record){.key = entry.stored_key}, "")) {
             break;
@@ -76,7 +72,7 @@ static uint32_t results_compare(struct kv_file *file, struct rk_bytes body, stru
             rk_bytes_equal(live.value, entry.value)) {
             undo_log_cancel(log, entry.stored_key);
         } else {
-            undo_log_expect(log, entry.stored_key, file->number - 1, live.value.size);
+            undo_log_expect(log, entry.stored_key, file->next - 1, live.value.size);
         }
     }
     key_decoder_done(&decoder);
@@ -88,15 +84,14 @@ static uint32_t results_compare(struct kv_file *file, struct rk_bytes body, stru
 static bool batch_compare(struct kv_file *file, struct kv_batch *batch, struct undo_log *log,
                           struct key_set *locks)
 {
-    const struct kv_file_position start = kv_file_tell(file);
     struct call call = call_begin(log->cli, "PUT", "/v1/txn", NULL);
-    bool goes_on = kv_batch_fill(batch, file, "get-or-empty") == RK_OK;
+    bool goes_on = false;
 
-    kv_file_seek(file, start);
+    kv_batch_fill(batch, file, "get-or-empty");
     call.is_paced = true;
     call.request.is_repeatable = true;
     call.request.body = kv_batch_finish(batch);
-    if (goes_on && call_send(&call)) {
+    if (call_send(&call)) {
         goes_on = results_compare(file, rk_buf_bytes(&call.response.body), log, locks) ==
                   batch->ops_count;
         if (!goes_on) {
@@ -131,12 +126,8 @@ static bool scope_is_empty(const struct undo_log *log)
 /* Takes as many entries as batch_compare(), so that a warning estimates the same size. */
 static void batch_expect(struct kv_file *file, struct undo_log *log)
 {
-    struct kv_file_entry entry;
-    bool has = true;
-
-    for (uint32_t i = 0; i < KV_BATCH_OPS_MAX && kv_file_next(file, &entry, &has) == RK_OK && has;
-         i++) {
-        undo_log_expect(log, entry.stored_key, file->number - 1, 0);
+    for (uint32_t i = 0; i < KV_BATCH_OPS_MAX && file->next < file->count; i++, file->next++) {
+        undo_log_expect(log, file->entries[file->next].stored_key, file->next, 0);
     }
 }
 
@@ -144,14 +135,13 @@ bool import_undo_survey(struct kv_file *file, struct undo_log *log, struct key_s
 {
     /* Most large imports fill a new folder, and one request then replaces the reading of every key. */
     const bool is_all_new = log->total > KV_BATCH_OPS_MAX && scope_is_empty(log);
-    const struct kv_file_position start = kv_file_tell(file);
     struct progress progress;
     struct kv_batch batch;
     bool is_read = true;
 
     kv_batch_init(&batch, KV_BATCH_OPS_MAX);
     progress_begin(&progress, log->cli->err, "comparing", "keys", log->total);
-    while (is_read && file->number < log->total) {
+    while (is_read && file->next < log->total) {
         log->lacks_changes |= !undo_log_fits(log);
         if (!is_all_new) {
             is_read = batch_compare(file, &batch, log, locks);
@@ -160,11 +150,11 @@ bool import_undo_survey(struct kv_file *file, struct undo_log *log, struct key_s
         } else {
             break;
         }
-        progress_show(&progress, file->number);
+        progress_show(&progress, file->next);
     }
     progress_end(&progress);
     kv_batch_done(&batch);
-    kv_file_seek(file, start);
+    file->next = 0;
     key_set_sort(locks);
     return is_read;
 }

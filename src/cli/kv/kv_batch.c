@@ -73,24 +73,17 @@ void kv_batch_add(struct kv_batch *batch, const char *verb, const struct kv_file
     batch->size += size_of(entry);
 }
 
-enum rk_status kv_batch_fill(struct kv_batch *batch, struct kv_file *file, const char *verb)
+void kv_batch_fill(struct kv_batch *batch, const struct kv_file *file, const char *verb)
 {
-    struct kv_file_entry entry;
-    bool has = true;
-
-    for (;;) {
-        const struct kv_file_position before = kv_file_tell(file);
-        if (kv_file_next(file, &entry, &has) != RK_OK) {
-            return RK_INVALID;
-        }
+    for (uint32_t i = file->next; i < file->count; i++) {
+        struct kv_file_entry entry = file->entries[i];
         if (strcmp(verb, "set") != 0) {
             entry.value.size = 0;
             entry.flags = 0;
             entry.ttl_ms = 0;
         }
-        if (!has || entry.ttl_ms > 0 || kv_batch_is_full(batch, &entry)) {
-            kv_file_seek(file, before);
-            return RK_OK;
+        if (entry.ttl_ms > 0 || kv_batch_is_full(batch, &entry)) {
+            break;
         }
         kv_batch_add(batch, verb, &entry, 0);
     }

@@ -32,11 +32,9 @@ bool kv_batch_is_full(const struct kv_batch *batch, const struct kv_file_entry *
 void kv_batch_add(struct kv_batch *batch, const char *verb, const struct kv_file_entry *entry,
                   uint64_t index);
 
-/* Adds an operation for each next entry, until the batch is full or the file ends. Only the verb "set" gets the values and flags,
- * and it stops before an entry with a TTL, which a transaction cannot write.
- * Errors: RK_INVALID (see file->reason). */
-RK_MUST_USE enum rk_status kv_batch_fill(struct kv_batch *batch, struct kv_file *file,
-                                         const char *verb);
+/* Adds an operation for each entry from file->next on, until the batch is full or the file ends. Only the verb "set" gets the
+ * values and flags, and it stops before an entry with a TTL, which a transaction cannot write. */
+void kv_batch_fill(struct kv_batch *batch, const struct kv_file *file, const char *verb);
 
 /* Completes a batch that is not empty, and returns the request body, which is valid until the reset. */
 struct rk_bytes kv_batch_finish(struct kv_batch *batch);

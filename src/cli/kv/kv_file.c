@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/heap.h"
 #include "base/limits.h"
 #include "base/text/json_usage.h"
 #include "base/text/parse.h"
@@ -12,55 +13,41 @@
 enum {
     ELEMENT_SIZE_MAX = 2 << 20,
     TEXT_SIZE_MAX = 2 * RK_VALUE_SIZE_MAX, /* of the greatest value, with line breaks */
+    BLOCK_SIZE = 16 * RK_VALUE_SIZE_MAX,
 };
 
 /* --- reading a whole file --- */
 
-static enum rk_status fault(struct kv_file *file, const uint8_t *place, const char *member,
+struct kv_file_block {
+    struct kv_file_block *previous;
+    size_t used;
+    uint8_t data[BLOCK_SIZE];
+};
+
+struct reader {
+    struct rk_bytes document;
+    struct rk_json_usage *usage;
+    uint64_t number; /* position of the current entry, starting at 1 */
+    char *reason;
+    struct rk_buf text;
+    struct rk_buf value;
+    struct rk_buf key; /* in base64, with quotes */
+    struct rk_buf decoded_key;
+};
+
+static enum rk_status fault(struct reader *file, const uint8_t *place, const char *member,
                             const char *reason)
 {
-    const int size = snprintf(file->reason, sizeof(file->reason), "line %u",
-                              rk_json_line(file->document, place));
+    const int size =
+        snprintf(file->reason, KV_FILE_REASON_SIZE, "line %u", rk_json_line(file->document, place));
     if (file->number > 0) {
-        (void)snprintf(file->reason + size, sizeof(file->reason) - (size_t)size,
+        (void)snprintf(file->reason + size, KV_FILE_REASON_SIZE - (size_t)size,
                        ", entry %llu: %s%s%s", (unsigned long long)file->number, member,
                        *member != '\0' ? " " : "", reason);
     } else {
-        (void)snprintf(file->reason + size, sizeof(file->reason) - (size_t)size, ": %s", reason);
+        (void)snprintf(file->reason + size, KV_FILE_REASON_SIZE - (size_t)size, ": %s", reason);
     }
     return RK_INVALID;
-}
-
-enum rk_status kv_file_begin(struct kv_file *file, struct rk_bytes document)
-{
-    struct rk_json_value value;
-    struct rk_json_fault json_fault;
-
-    if (document.size == 0) { /* places in it are told by addresses, and it may have none */
-        document.data = (const uint8_t *)"";
-    }
-    *file = (struct kv_file){.document = document};
-    rk_buf_init(&file->text, TEXT_SIZE_MAX);
-    rk_buf_init(&file->value, RK_VALUE_SIZE_MAX);
-    rk_buf_init(&file->key, 2 * RK_KEY_SIZE_MAX);
-    rk_buf_init(&file->decoded_key, TEXT_SIZE_MAX);
-    if (rk_json_read(document, &value, &json_fault) != RK_OK) {
-        file->number = json_fault.element;
-        return fault(file, document.data + json_fault.offset, "", json_fault.reason);
-    }
-    if (value.kind != RK_JSON_ARRAY) {
-        return fault(file, value.text.data, "", "not a JSON array of keys");
-    }
-    rk_json_walk_begin(&file->walk, &value);
-    return RK_OK;
-}
-
-void kv_file_done(struct kv_file *file)
-{
-    rk_buf_done(&file->text);
-    rk_buf_done(&file->value);
-    rk_buf_done(&file->key);
-    rk_buf_done(&file->decoded_key);
 }
 
 static bool has_control_byte(struct rk_bytes bytes)
@@ -83,7 +70,7 @@ static struct rk_bytes without_leading_slashes(struct rk_bytes key)
 }
 
 /* What a node would refuse is found before anything is sent. */
-static enum rk_status key_check(struct kv_file *file, const struct rk_json_value *value,
+static enum rk_status key_check(struct reader *file, const struct rk_json_value *value,
                                 const char *member, struct rk_bytes key)
 {
     if (key.size == 0) {
@@ -97,7 +84,7 @@ static enum rk_status key_check(struct kv_file *file, const struct rk_json_value
                : RK_OK;
 }
 
-static enum rk_status key_take(struct kv_file *file, const struct rk_json_value *value,
+static enum rk_status key_take(struct reader *file, const struct rk_json_value *value,
                                struct kv_file_entry *ret)
 {
     rk_buf_reset(&file->decoded_key);
@@ -114,7 +101,7 @@ static enum rk_status key_take(struct kv_file *file, const struct rk_json_value 
     return key_check(file, value, "key", key);
 }
 
-static enum rk_status key_bytes_take(struct kv_file *file, const struct rk_json_value *value,
+static enum rk_status key_bytes_take(struct reader *file, const struct rk_json_value *value,
                                      struct kv_file_entry *ret)
 {
     rk_buf_reset(&file->text);
@@ -139,7 +126,7 @@ static enum rk_status key_bytes_take(struct kv_file *file, const struct rk_json_
     return status;
 }
 
-static enum rk_status value_take(struct kv_file *file, const struct rk_json_value *value,
+static enum rk_status value_take(struct reader *file, const struct rk_json_value *value,
                                  struct kv_file_entry *ret)
 {
     rk_buf_reset(&file->text);
@@ -159,7 +146,7 @@ static enum rk_status value_take(struct kv_file *file, const struct rk_json_valu
     return RK_OK;
 }
 
-static enum rk_status ttl_take(struct kv_file *file, const struct rk_json_value *value,
+static enum rk_status ttl_take(struct reader *file, const struct rk_json_value *value,
                                struct kv_file_entry *ret)
 {
     if (!key_ttl_read(value, &ret->ttl_ms) || ret->ttl_ms > SM_KEY_TTL_MS_MAX) {
@@ -179,7 +166,7 @@ static bool unknown_field_report(void *context, const struct rk_json_unused *fie
     return false;
 }
 
-static enum rk_status members_take(struct kv_file *file, const struct rk_json_value *object,
+static enum rk_status members_take(struct reader *file, const struct rk_json_value *object,
                                    struct kv_file_entry *ret)
 {
     /* The last two are read-only fields of a listing, which can be imported too. */
@@ -208,35 +195,91 @@ static enum rk_status members_take(struct kv_file *file, const struct rk_json_va
     return status == RK_OK ? value_take(file, &values[VALUE], ret) : status;
 }
 
-struct kv_file_position kv_file_tell(const struct kv_file *file)
+static void bytes_keep(struct kv_file *file, struct rk_bytes *bytes)
 {
-    return (struct kv_file_position){.walk = file->walk, .number = file->number};
+    struct kv_file_block *block = file->blocks;
+
+    if (block == NULL || block->used + bytes->size > BLOCK_SIZE) {
+        block = rk_heap_alloc(sizeof(*block));
+        block->previous = file->blocks;
+        block->used = 0;
+        file->blocks = block;
+    }
+    rk_bytes_copy(block->data + block->used, *bytes);
+    bytes->data = block->data + block->used;
+    block->used += bytes->size;
 }
 
-void kv_file_seek(struct kv_file *file, struct kv_file_position position)
+static enum rk_status entry_add(struct kv_file *file, struct reader *reader,
+                                struct rk_json_value *element)
 {
-    file->walk = position.walk;
-    file->number = position.number;
+    struct kv_file_entry entry = {.flags = 0};
+
+    reader->number++;
+    if (element->kind != RK_JSON_OBJECT) {
+        return fault(reader, element->text.data, "", "not an object with key, flags and value");
+    }
+    rk_json_usage_begin(reader->usage, element);
+    if (members_take(reader, element, &entry) != RK_OK) {
+        return RK_INVALID;
+    }
+    if (file->count == file->capacity) {
+        file->capacity = 2 * file->capacity + 64;
+        file->entries = rk_heap_realloc(file->entries, file->capacity * sizeof(entry));
+    }
+    bytes_keep(file, &entry.key);
+    bytes_keep(file, &entry.stored_key);
+    bytes_keep(file, &entry.value);
+    file->entries[file->count++] = entry;
+    return RK_OK;
 }
 
-enum rk_status kv_file_next(struct kv_file *file, struct kv_file_entry *ret, bool *ret_has)
+enum rk_status kv_file_read(struct kv_file *file, struct rk_bytes document,
+                            struct progress *progress)
 {
-    struct rk_json_value element;
+    struct rk_json_usage usage = {.marks = NULL};
+    struct rk_json_value value;
+    struct rk_json_fault json_fault;
+    struct rk_json_walk walk;
+    enum rk_status status = RK_OK;
 
-    *ret = (struct kv_file_entry){.flags = 0};
-    *ret_has = rk_json_walk_element(&file->walk, &element);
-    if (!*ret_has) {
-        return RK_OK;
+    if (document.size == 0) { /* places in it are told by addresses, and it may have none */
+        document.data = (const uint8_t *)"";
     }
-    file->number++;
-    if (element.kind != RK_JSON_OBJECT) {
-        return fault(file, element.text.data, "", "not an object with key, flags and value");
+    *file = (struct kv_file){.count = 0};
+    struct reader reader = {.document = document, .usage = &usage, .reason = file->reason};
+    if (rk_json_read(document, &value, &json_fault) != RK_OK) {
+        reader.number = json_fault.element;
+        return fault(&reader, document.data + json_fault.offset, "", json_fault.reason);
     }
-    ret->text = element.text;
-    if (file->usage != NULL) {
-        rk_json_usage_begin(file->usage, &element);
+    if (value.kind != RK_JSON_ARRAY) {
+        return fault(&reader, value.text.data, "", "not a JSON array of keys");
     }
-    return members_take(file, &element, ret);
+    rk_buf_init(&reader.text, TEXT_SIZE_MAX);
+    rk_buf_init(&reader.value, RK_VALUE_SIZE_MAX);
+    rk_buf_init(&reader.key, 2 * RK_KEY_SIZE_MAX);
+    rk_buf_init(&reader.decoded_key, TEXT_SIZE_MAX);
+    for (rk_json_walk_begin(&walk, &value);
+         status == RK_OK && rk_json_walk_element(&walk, &value);) {
+        progress_show(progress, document.size - walk.rest.size);
+        status = entry_add(file, &reader, &value);
+    }
+    rk_buf_done(&reader.text);
+    rk_buf_done(&reader.value);
+    rk_buf_done(&reader.key);
+    rk_buf_done(&reader.decoded_key);
+    rk_json_usage_done(&usage);
+    return status;
+}
+
+void kv_file_done(struct kv_file *file)
+{
+    while (file->blocks != NULL) {
+        struct kv_file_block *previous = file->blocks->previous;
+        rk_heap_free(file->blocks);
+        file->blocks = previous;
+    }
+    rk_heap_free(file->entries);
 }
 
 /* --- elements out of a stream --- */
