@@ -2,25 +2,35 @@
 
 #include "cli/history/cmd_kv_diff.h"
 
+#include <stdlib.h>
 #include <string.h>
 
+#include "base/equal.h"
 #include "base/min.h"
 #include "base/net/http_status.h"
 #include "base/text/json_write.h"
+#include "base/text/slice.h"
 #include "cli/diff.h"
 #include "cli/history/history_call.h"
 #include "cli/history/revert_batches.h"
+#include "cli/key_record.h"
 #include "cli/output.h"
 #include "cli/reply.h"
 #include "cli/secrets.h"
 
-enum { PAGE_SIZE_MAX = 1000 };
+enum {
+    PAGE_SIZE_MAX = 1000,
+    FEW_KEYS_MAX = 32, /* each takes two requests */
+};
+
+static const char incomplete[] = "the response is not a complete list of entries";
 
 /* The keys at one point. */
 struct side {
-    json_t *entries; /* in key order */
+    struct rk_buf entries; /* a JSON array in key order; empty if there are no keys */
     uint64_t index;
     bool is_current;
+    bool has_more; /* `entries` is only the first page */
 };
 
 struct comparison {
@@ -28,24 +38,39 @@ struct comparison {
     struct side before;
     struct side after;
     json_t *changed_keys; /* an object whose names are the keys with a version after before.index */
+    uint64_t newest_index; /* of those versions */
     json_t *erased; /* Maps each key or prefix whose history was erased to "key" or "prefix". */
     struct secrets secrets;
     bool as_json;
     uint64_t count; /* differences printed so far */
 };
 
+/* Jansson rejects NULL, which an empty buffer has. */
+static const char *name_of(struct rk_bytes key)
+{
+    return key.size > 0 ? (const char *)key.data : "";
+}
+
+static bool has_name(const json_t *object, struct rk_bytes key)
+{
+    return json_object_getn(object, name_of(key), key.size) != NULL;
+}
+
 static void erased_take(struct comparison *comparison, const json_t *change)
 {
-    const char *key = json_string_value(json_object_get(change, "Key"));
     json_t *kind = json_object_get(change, "Erased");
     FILE *err = comparison->call.http.cli->err;
+    struct rk_buf key;
 
-    if (key != NULL && kind != NULL && json_object_get(comparison->erased, key) == NULL) {
-        (void)json_object_set(comparison->erased, key, kind);
+    history_key_take(change, &key);
+    if (kind != NULL && !has_name(comparison->erased, rk_buf_bytes(&key))) {
+        (void)json_object_setn_nocheck(comparison->erased, name_of(rk_buf_bytes(&key)), key.size,
+                                       kind);
         fputs("raftkv: kv diff: skipped, because its history was erased: ", err);
-        output_escaped(err, rk_bytes_of(key));
+        output_escaped(err, reply_bytes(change, "Key"));
         fputc('\n', err);
     }
+    rk_buf_done(&key);
 }
 
 /* The plan of a revert to `point` names the keys whose state at that point was erased. */
@@ -69,62 +94,137 @@ static bool erased_read(struct comparison *comparison, const struct point *point
     return true;
 }
 
-static bool side_request(struct history_call *call, const struct point *point, bool skips_erased)
+static bool side_request(struct history_call *call, const struct point *point, uint64_t limit,
+                         bool skips_erased)
 {
     history_call_url(call, "/v1/kv/");
     if (point != NULL) {
         url_parameter(&call->http.url, "at", point->text);
     }
+    if (limit > 0) {
+        url_number(&call->http.url, "limit", limit);
+    }
     if (skips_erased) {
         url_parameter(&call->http.url, "skip-erased", "");
     }
-    return history_call_send(call, "GET") || history_call_is_empty(call);
+    const bool is_read = history_call_send_raw(call, "GET") || history_call_is_empty(call);
+    rk_buf_reset(&call->http.cursor);
+    return is_read;
 }
 
-/* Reads the current keys if `point` is NULL. */
-static bool side_read(struct comparison *comparison, const struct point *point, struct side *ret)
+/* Reads the current keys if `point` is NULL, and all keys if `limit` is 0. */
+static bool side_read(struct comparison *comparison, const struct point *point, uint64_t limit,
+                      struct side *ret)
 {
     struct history_call *call = &comparison->call;
-    bool is_read = side_request(call, point, false);
+    const struct client_response *response = &call->http.response;
+    bool is_read = side_request(call, point, limit, false);
 
-    if (!is_read && call->http.response.status == HTTP_STATUS_GONE && call->is_recursive &&
-        point != NULL) {
-        is_read = erased_read(comparison, point) && side_request(call, point, true);
+    if (!is_read && response->status == HTTP_STATUS_GONE && call->is_recursive && point != NULL) {
+        is_read = erased_read(comparison, point) && side_request(call, point, limit, true);
     }
     if (!is_read) {
         (void)history_call_refused(call);
         return false;
     }
-    if (!history_call_is_empty(call) &&
-        (!json_is_array(call->http.json) || call->http.response.has_more)) {
-        cli_note(call->http.cli, "the response is not a complete list of entries");
+    rk_buf_done(&ret->entries);
+    *ret = (struct side){.index = point != NULL ? response->at_index : response->index,
+                         .is_current = point == NULL,
+                         .has_more = response->has_more};
+    rk_buf_init(&ret->entries, response->body.size_max);
+    if (history_call_is_empty(call)) {
+        return true;
+    }
+    rk_buf_append(&ret->entries, response->body.data, response->body.size);
+    if (response->body.size == 0 || (response->has_more && limit == 0)) {
+        cli_note(call->http.cli, "%s", incomplete);
         return false;
     }
-    *ret = (struct side){.entries = json_incref(call->http.json),
-                         .index = call->http.response.at_index,
-                         .is_current = point == NULL};
     return true;
 }
 
 /* The history omits locks, keys with a TTL and excluded prefixes. Those keys exist now, but are missing from
- * a read of the past, so only the log can tell them from new keys. */
-static bool changed_keys_read(struct comparison *comparison)
+ * a read of the past, so only the log can tell them from new keys. Stops early after more than `count_max` keys. */
+static bool changed_keys_read(struct comparison *comparison, size_t count_max)
 {
     struct history_call *call = &comparison->call;
     const struct point since = point_of_index(comparison->before.index);
 
+    json_decref(comparison->changed_keys);
     comparison->changed_keys = json_object();
     do {
         if (!history_call_versions(call, &since, PAGE_SIZE_MAX)) {
             return false;
         }
         for (size_t i = 0; i < json_array_size(call->http.json); i++) {
-            const char *key =
-                json_string_value(json_object_get(json_array_get(call->http.json, i), "Key"));
-            (void)json_object_set_new(comparison->changed_keys, key, json_true());
+            const json_t *version = json_array_get(call->http.json, i);
+            struct rk_buf key;
+            history_key_take(version, &key);
+            (void)json_object_setn_new_nocheck(comparison->changed_keys,
+                                               name_of(rk_buf_bytes(&key)), key.size, json_true());
+            rk_buf_done(&key);
+            comparison->newest_index =
+                rk_max_u64(comparison->newest_index, reply_take_number(version, "Index"));
         }
-    } while (call->http.cursor.size > 0);
+    } while (call->http.cursor.size > 0 && json_object_size(comparison->changed_keys) <= count_max);
+    rk_buf_reset(&call->http.cursor);
     return true;
+}
+
+static int name_compare(const void *left, const void *right)
+{
+    return strcmp(*(const char *const *)left, *(const char *const *)right);
+}
+
+/* Replaces the entries of `side` with those of `keys`, which end with NULL. Reports no failure. */
+static bool side_pick(struct history_call *call, const char *const *keys, struct side *side)
+{
+    rk_buf_reset(&side->entries);
+    rk_buf_append_byte(&side->entries, '[');
+    for (; *keys != NULL; keys++) {
+        call_next(&call->http, "GET", "/v1/kv/", *keys);
+        url_number(&call->http.url, "at", side->index);
+        const bool exists = call_send(&call->http);
+        const struct rk_bytes text = text_trim(rk_buf_bytes(&call->http.response.body));
+        /* A URL cannot name a key that begins with a slash. */
+        if (**keys == '/' || !(exists ? text.size > strlen("[]") : history_call_is_empty(call))) {
+            return false;
+        }
+        if (exists) {
+            rk_buf_append_text(&side->entries, side->entries.size > 1 ? "," : "");
+            rk_buf_append(&side->entries, text.data + 1, text.size - strlen("[]"));
+        }
+    }
+    rk_buf_append_byte(&side->entries, ']');
+    return !side->entries.overflowed;
+}
+
+/* Only a key with a version after the earlier point can differ, so the others need not be read. Returns false, and reports
+ * nothing, if there are many such keys or anything is in doubt. */
+static bool few_keys_read(struct comparison *comparison)
+{
+    struct side *after = &comparison->after;
+    const struct point since = point_of_index(comparison->before.index);
+    const char *keys[FEW_KEYS_MAX + 1] = {};
+    size_t count = 0;
+
+    if (after->is_current) {
+        after->index = rk_max_u64(rk_max_u64(after->index, comparison->newest_index),
+                                  comparison->before.index);
+    }
+    if (json_object_size(comparison->changed_keys) > FEW_KEYS_MAX ||
+        json_object_size(comparison->erased) > 0 || after->index < comparison->before.index) {
+        return false;
+    }
+    for (void *at = json_object_iter(comparison->changed_keys); at != NULL;
+         at = json_object_iter_next(comparison->changed_keys, at)) {
+        keys[count++] = json_object_iter_key(at);
+    }
+    qsort(keys, count, sizeof(*keys), name_compare);
+    /* The log does not tell whether versions are missing. A read of the folder does, if it comes afterwards. */
+    return side_pick(&comparison->call, keys, &comparison->before) &&
+           side_pick(&comparison->call, keys, after) &&
+           side_request(&comparison->call, &since, 1, false);
 }
 
 static bool last_change_find(struct history_call *call, struct point *ret)
@@ -150,35 +250,51 @@ static bool last_change_find(struct history_call *call, struct point *ret)
 
 /* Without `from`, the comparison shows the single change at `to`, which defaults to the last change. */
 static bool sides_read(struct comparison *comparison, const struct point *from,
-                       const struct point *to)
+                       const struct point *to, uint64_t limit)
 {
     struct history_call *call = &comparison->call;
     struct point found;
 
     if (from != NULL) {
-        return side_read(comparison, from, &comparison->before) &&
-               side_read(comparison, to, &comparison->after);
+        return side_read(comparison, from, limit, &comparison->before) &&
+               side_read(comparison, to, limit, &comparison->after);
     }
     if ((to == NULL && !last_change_find(call, &found)) ||
-        !side_read(comparison, to != NULL ? to : &found, &comparison->after)) {
+        !side_read(comparison, to != NULL ? to : &found, limit, &comparison->after)) {
         return false;
     }
     found = point_of_index(comparison->after.index > 0 ? comparison->after.index - 1 : 0);
-    return side_read(comparison, &found, &comparison->before);
+    return side_read(comparison, &found, limit, &comparison->before);
 }
 
-static void label_make(const struct side *side, const json_t *entry, struct rk_buf *label)
+/* Reads all that may differ. The first pages are the whole of a small folder. */
+static bool comparison_read(struct comparison *comparison, const struct point *from,
+                            const struct point *to)
 {
-    struct rk_buf key;
+    struct history_call *call = &comparison->call;
+    bool is_read = sides_read(comparison, from, to, call->is_recursive ? PAGE_SIZE_MAX : 0);
+    bool has_few = false;
 
+    if (is_read && (comparison->before.has_more || comparison->after.has_more)) {
+        is_read = changed_keys_read(comparison, FEW_KEYS_MAX);
+        has_few = is_read && few_keys_read(comparison);
+        is_read = has_few || (is_read && sides_read(comparison, from, to, 0));
+    }
+    if (is_read) {
+        cli_omission_tell(call->http.cli, call->http.what, &call->http.response);
+    }
+    return is_read && (!call->is_recursive || has_few || changed_keys_read(comparison, SIZE_MAX));
+}
+
+static void label_make(const struct side *side, const struct key_record *entry,
+                       struct rk_buf *label)
+{
     rk_buf_init(label, (4 * RK_KEY_SIZE_MAX) + 64);
     if (entry == NULL) {
         rk_buf_append_text(label, "/dev/null");
         return;
     }
-    history_key_take(entry, &key);
-    rk_buf_append(label, key.data, key.size);
-    rk_buf_done(&key);
+    rk_buf_append(label, entry->key.data, entry->key.size);
     rk_buf_append_text(label, side->is_current ? "\t(current)" : "\t(index ");
     if (!side->is_current) {
         rk_buf_append_u64(label, side->index);
@@ -186,155 +302,143 @@ static void label_make(const struct side *side, const json_t *entry, struct rk_b
     }
 }
 
-static bool member_differs(const json_t *before, const json_t *after, const char *name)
+/* A key at the two points. One of the entries may be NULL. */
+struct pair {
+    struct rk_bytes key;
+    const struct key_record *before;
+    const struct key_record *after;
+};
+
+static struct rk_bytes value_of(const struct key_record *entry)
 {
-    return !json_equal(json_object_get(before, name), json_object_get(after, name));
+    return entry != NULL ? entry->value : (struct rk_bytes){.size = 0};
 }
 
-static bool is_hidden(const struct comparison *comparison, const json_t *before,
-                      const json_t *after)
-{
-    return secrets_hide(&comparison->secrets, reply_bytes(before != NULL ? before : after, "Key"));
-}
-
-static void unified_print(const struct comparison *comparison, const json_t *before,
-                          const json_t *after)
+static void unified_print(const struct comparison *comparison, struct pair pair)
 {
     FILE *out = comparison->call.http.cli->out;
     struct rk_buf labels[2];
-    struct rk_buf values[2];
 
-    label_make(&comparison->before, before, &labels[0]);
-    label_make(&comparison->after, after, &labels[1]);
-    history_value_take(before, &values[0]);
-    history_value_take(after, &values[1]);
-    (is_hidden(comparison, before, after) ? diff_print_masked : diff_print)(
-        out, (struct diff_side){rk_buf_bytes(&labels[0]), rk_buf_bytes(&values[0])},
-        (struct diff_side){rk_buf_bytes(&labels[1]), rk_buf_bytes(&values[1])});
-    if (before != NULL && after != NULL && member_differs(before, after, "Flags")) {
+    label_make(&comparison->before, pair.before, &labels[0]);
+    label_make(&comparison->after, pair.after, &labels[1]);
+    (secrets_hide(&comparison->secrets, pair.key) ? diff_print_masked : diff_print)(
+        out, (struct diff_side){rk_buf_bytes(&labels[0]), value_of(pair.before)},
+        (struct diff_side){rk_buf_bytes(&labels[1]), value_of(pair.after)});
+    if (pair.before != NULL && pair.after != NULL && pair.before->flags != pair.after->flags) {
         fputs("The flags differ.\n", out);
     }
-    for (size_t i = 0; i < 2; i++) {
-        rk_buf_done(&labels[i]);
-        rk_buf_done(&values[i]);
-    }
+    rk_buf_done(&labels[0]);
+    rk_buf_done(&labels[1]);
 }
 
-static void json_value_write(struct rk_json *json, const char *name, const json_t *entry,
+static void json_value_write(struct rk_json *json, const char *name, const struct key_record *entry,
                              bool is_masked)
 {
-    const char *base64 =
-        is_masked ? SECRETS_MASK : json_string_value(json_object_get(entry, "Value"));
-
     rk_json_name(json, name);
     if (entry == NULL) {
         rk_json_null(json);
+    } else if (is_masked || entry->value.size == 0) {
+        rk_json_text(json, is_masked ? SECRETS_MASK : "");
     } else {
-        rk_json_text(json, base64 != NULL ? base64 : "");
+        rk_json_base64(json, entry->value);
     }
 }
 
-static void json_print(const struct comparison *comparison, const json_t *before,
-                       const json_t *after)
+static void json_print(const struct comparison *comparison, struct pair pair)
 {
-    const char *action = after == NULL ? "delete" : "update";
-    const bool is_masked = is_hidden(comparison, before, after);
+    const char *action = pair.after == NULL ? "delete" : "update";
+    const bool is_masked = secrets_hide(&comparison->secrets, pair.key);
     struct rk_json json;
     struct rk_buf text;
-    struct rk_buf key;
 
     rk_buf_init(&text, CLIENT_BODY_SIZE_MAX);
-    history_key_take(before != NULL ? before : after, &key);
     rk_json_init(&json, &text, false);
     rk_json_object_begin(&json);
-    rk_json_member_bytes(&json, "Key", "KeyBytes", rk_buf_bytes(&key));
-    rk_json_member_text(&json, "Action", before == NULL ? "create" : action);
-    json_value_write(&json, "Before", before, is_masked);
-    json_value_write(&json, "After", after, is_masked);
+    rk_json_member_bytes(&json, "Key", "KeyBytes", pair.key);
+    rk_json_member_text(&json, "Action", pair.before == NULL ? "create" : action);
+    json_value_write(&json, "Before", pair.before, is_masked);
+    json_value_write(&json, "After", pair.after, is_masked);
     if (is_masked) {
         rk_json_member_bool(&json, "Secret", true);
     }
     rk_json_object_end(&json);
     fputc(comparison->count == 0 ? '[' : ',', comparison->call.http.cli->out);
     output_bytes(comparison->call.http.cli->out, rk_buf_bytes(&text));
-    rk_buf_done(&key);
     rk_buf_done(&text);
 }
 
-static bool is_erased(const struct comparison *comparison, const char *key)
+static bool is_erased(const struct comparison *comparison, struct rk_bytes key)
 {
     const char *name = NULL;
     const json_t *kind = NULL;
 
-    if (key == NULL || json_object_get(comparison->erased, key) != NULL) {
-        return key != NULL;
+    if (has_name(comparison->erased, key)) {
+        return true;
     }
     json_object_foreach(comparison->erased, name, kind)
     {
         if (json_is_string(kind) && strcmp(json_string_value(kind), "prefix") == 0 &&
-            strncmp(key, name, strlen(name)) == 0) {
+            rk_bytes_has_prefix(key, rk_bytes_of(name))) {
             return true;
         }
     }
     return false;
 }
 
-/* One of the entries may be NULL. */
-static void pair_compare(struct comparison *comparison, const json_t *before, const json_t *after)
+static bool pair_differs(const struct comparison *comparison, struct pair pair)
 {
-    const char *key = json_string_value(json_object_get(after, "Key"));
-    const bool is_unrecorded = before == NULL && comparison->changed_keys != NULL &&
-                               json_object_get(comparison->changed_keys, key) == NULL;
     /* A key whose history was erased may have existed even though a historical read omits it. */
-    const bool is_unknown =
-        (before == NULL && is_erased(comparison, key)) ||
-        (after == NULL && !comparison->after.is_current &&
-         is_erased(comparison, json_string_value(json_object_get(before, "Key"))));
-
-    if (!is_unrecorded && !is_unknown &&
-        (member_differs(before, after, "Value") || member_differs(before, after, "Flags"))) {
-        (comparison->as_json ? json_print : unified_print)(comparison, before, after);
-        comparison->count++;
+    if (pair.before == NULL) {
+        return (comparison->changed_keys == NULL || has_name(comparison->changed_keys, pair.key)) &&
+               !is_erased(comparison, pair.key);
     }
+    if (pair.after == NULL) {
+        return comparison->after.is_current || !is_erased(comparison, pair.key);
+    }
+    return pair.before->flags != pair.after->flags ||
+           !rk_bytes_equal(pair.before->value, pair.after->value);
 }
 
-/* NULL, the end of a side, sorts last. */
-static int entries_order(const json_t *left, const json_t *right)
+static bool side_open(const struct side *side, struct key_list *list, struct key_record *ret)
 {
-    struct rk_buf keys[2];
-
-    if (left == NULL || right == NULL) {
-        return left == NULL ? 1 : -1;
-    }
-    history_key_take(left, &keys[0]);
-    history_key_take(right, &keys[1]);
-    const size_t shared = rk_min_u64(keys[0].size, keys[1].size);
-    int order = shared > 0 ? memcmp(keys[0].data, keys[1].data, shared) : 0;
-    if (order == 0) {
-        order = (int)keys[0].size - (int)keys[1].size;
-    }
-    rk_buf_done(&keys[0]);
-    rk_buf_done(&keys[1]);
-    return order;
+    key_list_init(list, side->entries.size > 0 ? rk_buf_bytes(&side->entries) : rk_bytes_of("[]"));
+    return key_list_next(list, ret);
 }
 
-static void sides_compare(struct comparison *comparison)
+static bool sides_compare(struct comparison *comparison)
 {
-    const json_t *before = comparison->before.entries;
-    const json_t *after = comparison->after.entries;
+    struct key_list lists[2];
+    struct key_record before = {};
+    struct key_record after = {};
+    bool has_before = side_open(&comparison->before, &lists[0], &before);
+    bool has_after = side_open(&comparison->after, &lists[1], &after);
 
-    for (size_t i = 0, j = 0; i < json_array_size(before) || j < json_array_size(after);) {
-        const int order = entries_order(json_array_get(before, i), json_array_get(after, j));
-        const json_t *left = order <= 0 ? json_array_get(before, i++) : NULL;
-        const json_t *right = order >= 0 ? json_array_get(after, j++) : NULL;
-        pair_compare(comparison, left, right);
+    while ((has_before || has_after) && !lists[0].is_invalid && !lists[1].is_invalid) {
+        const int order = has_before && has_after ? rk_bytes_compare(before.key, after.key)
+                                                  : has_after - has_before;
+        const struct pair pair = {.key = order <= 0 ? before.key : after.key,
+                                  .before = order <= 0 ? &before : NULL,
+                                  .after = order >= 0 ? &after : NULL};
+        if (pair_differs(comparison, pair)) {
+            (comparison->as_json ? json_print : unified_print)(comparison, pair);
+            comparison->count++;
+        }
+        has_before = order <= 0 ? key_list_next(&lists[0], &before) : has_before;
+        has_after = order >= 0 ? key_list_next(&lists[1], &after) : has_after;
     }
-    if (before == NULL && after == NULL) {
+    key_list_done(&lists[0]);
+    key_list_done(&lists[1]);
+    if (lists[0].is_invalid || lists[1].is_invalid) {
+        cli_note(comparison->call.http.cli, "%s", incomplete);
+        return false;
+    }
+    if (comparison->before.entries.size == 0 && comparison->after.entries.size == 0) {
         history_call_miss_report(&comparison->call, "at both points, there is no value");
     }
     if (comparison->as_json) {
         fputs(comparison->count == 0 ? "[]\n" : "]\n", comparison->call.http.cli->out);
     }
+    return true;
 }
 
 enum cli_exit cmd_kv_diff(struct cli *cli, const struct args *args)
@@ -354,20 +458,16 @@ enum cli_exit cmd_kv_diff(struct cli *cli, const struct args *args)
         return CLI_USAGE;
     }
     comparison.erased = json_object();
-    const bool is_read =
-        sides_read(&comparison, args_has(args, ARGS_FROM, ARGS_SINCE) ? &from : NULL,
-                   args_has(args, ARGS_TO) ? &args->to : NULL);
-    if (is_read) {
-        cli_omission_tell(cli, call->http.what, &call->http.response);
-    }
-    const bool is_complete = is_read && (!call->is_recursive || changed_keys_read(&comparison));
+    bool is_complete =
+        comparison_read(&comparison, args_has(args, ARGS_FROM, ARGS_SINCE) ? &from : NULL,
+                        args_has(args, ARGS_TO) ? &args->to : NULL);
     if (is_complete) {
         comparison.secrets = secrets_fetch(cli, args, NULL);
-        sides_compare(&comparison);
+        is_complete = sides_compare(&comparison);
         secrets_done(&comparison.secrets);
     }
-    json_decref(comparison.before.entries);
-    json_decref(comparison.after.entries);
+    rk_buf_done(&comparison.before.entries);
+    rk_buf_done(&comparison.after.entries);
     json_decref(comparison.changed_keys);
     json_decref(comparison.erased);
     call_done(&call->http);

@@ -39,15 +39,19 @@ void history_call_url(struct history_call *call, const char *path)
     }
 }
 
-bool history_call_send(struct history_call *call, const char *method)
+bool history_call_send_raw(struct history_call *call, const char *method)
 {
     call->http.request.method = method;
     const bool is_ok = call_send(&call->http);
-    if (!readable_require(call->http.cli, call->key, &call->http.response) || !is_ok) {
-        return false;
-    }
+    return readable_require(call->http.cli, call->key, &call->http.response) && is_ok;
+}
+
+bool history_call_send(struct history_call *call, const char *method)
+{
+    const bool is_ok = history_call_send_raw(call, method);
+
     (void)call_json(&call->http);
-    return true;
+    return is_ok;
 }
 
 bool history_call_is_empty(const struct history_call *call)

@@ -27,6 +27,8 @@ void history_call_url(struct history_call *call, const char *path);
 
 /* Sends the request and parses the response into call->http.json. Returns whether the status is 200, and reports nothing. */
 bool history_call_send(struct history_call *call, const char *method);
+/* The same without parsing. */
+bool history_call_send_raw(struct history_call *call, const char *method);
 /* Whether the response is the node's 404 for a key or prefix without entries. */
 bool history_call_is_empty(const struct history_call *call);
 /* Reports why the request failed. Returns CLI_REFUSED. */
