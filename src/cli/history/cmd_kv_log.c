@@ -1,72 +1,35 @@
 /* raftkv kv log: prints the versions of a key or folder, newest first. */
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/assert.h"
+#include "base/heap.h"
 #include "base/min.h"
 #include "base/text/json_read.h"
-#include "base/text/parse.h"
 #include "base/utf8.h"
 #include "cli/history/history_call.h"
 #include "cli/history/log_cells.h"
 #include "cli/history/log_changes.h"
+#include "cli/history/log_previous.h"
 #include "cli/output.h"
 #include "cli/reply.h"
 #include "cli/secrets.h"
 
 enum { PAGE_SIZE_MAX = 1000, PREVIEW_SIZE_MAX = 32 };
 
-/* Returns the state of the key before the version at `place`, or NULL if it is unknown. The caller owns the result. The page
- * usually has it. */
-static json_t *previous_find(const struct history_call *call, size_t place)
+/* Whether the version's value is text that is too long to be shown in full. */
+static bool needs_previous(const json_t *version, const struct secrets *secrets)
 {
-    const json_t *version = json_array_get(call->http.json, place);
-    const uint64_t index = reply_take_number(version, "Index");
-    const char *name = json_object_get(version, "KeyBytes") != NULL ? "KeyBytes" : "Key";
-    struct rk_buf key;
+    struct rk_buf value;
 
-    for (size_t i = place + 1; i < json_array_size(call->http.json); i++) {
-        json_t *older = json_array_get(call->http.json, i);
-        if (json_equal(json_object_get(older, name), json_object_get(version, name))) {
-            return json_incref(older);
-        }
-    }
-    if (index <= 1) {
-        return NULL;
-    }
-    struct call read = call_begin(call->http.cli, "GET", "/v1/kv/", NULL);
-    read.is_paced = true;
-    read.request.keeps_connection = true;
-    history_key_take(version, &key);
-    rk_percent_encode(rk_buf_bytes(&key), "/", &read.url);
-    url_number(&read.url, "at", index - 1);
-    json_t *entry = call_send(&read) ? json_incref(json_array_get(call_json(&read), 0)) : NULL;
-    rk_buf_done(&key);
-    call_done(&read);
-    return entry;
+    history_value_take(version, &value);
+    const bool is_long = value.size > PREVIEW_SIZE_MAX && rk_utf8_is_text(rk_buf_bytes(&value));
+    rk_buf_done(&value);
+    return is_long && !secrets_hide(secrets, reply_bytes(version, "Key"));
 }
 
-/* Returns false, and prints nothing, if there is no earlier text to compare with. */
-static bool changes_print(FILE *file, const struct history_call *call, size_t place,
-                          struct rk_bytes value)
-{
-    json_t *previous = previous_find(call, place);
-    struct rk_buf before;
-
-    history_value_take(previous, &before);
-    const bool has_text = before.size > 0 && rk_utf8_is_text(rk_buf_bytes(&before));
-    if (has_text) {
-        log_changes_print(file, rk_buf_bytes(&before), value);
-    }
-    rk_buf_done(&before);
-    json_decref(previous);
-    return has_text;
-}
-
-static void value_print(FILE *file, const struct history_call *call, size_t place,
+static void value_print(FILE *file, const json_t *version, struct rk_bytes before,
                         const struct secrets *secrets)
 {
-    const json_t *version = json_array_get(call->http.json, place);
     struct rk_buf value;
 
     history_value_take(version, &value);
@@ -82,7 +45,9 @@ static void value_print(FILE *file, const struct history_call *call, size_t plac
         fputs("(empty)", file);
     } else if (!rk_utf8_is_text(shown)) {
         fprintf(file, "(binary, %u bytes)", shown.size);
-    } else if (shown.size <= PREVIEW_SIZE_MAX || !changes_print(file, call, place, shown)) {
+    } else if (before.size > 0 && rk_utf8_is_text(before)) {
+        log_changes_print(file, before, shown);
+    } else {
         shown.size = rk_utf8_prefix_size(shown.data, shown.size, PREVIEW_SIZE_MAX);
         log_cells_text(file, shown);
         fputs(shown.size < value.size ? "..." : "", file);
@@ -91,7 +56,7 @@ static void value_print(FILE *file, const struct history_call *call, size_t plac
 }
 
 static void row_print(FILE *file, const struct history_call *call, size_t place,
-                      const struct secrets *secrets)
+                      struct rk_bytes before, const struct secrets *secrets)
 {
     const json_t *version = json_array_get(call->http.json, place);
     const uint64_t index = reply_take_number(version, "Index"); /* 0: from a restored backup */
@@ -108,7 +73,7 @@ static void row_print(FILE *file, const struct history_call *call, size_t place,
         rk_buf_done(&key);
         fputc('\t', file);
     }
-    value_print(file, call, place, secrets);
+    value_print(file, version, before, secrets);
     fputc('\t', file);
     log_cells_attribution(file, version);
 }
@@ -116,6 +81,8 @@ static void row_print(FILE *file, const struct history_call *call, size_t place,
 static bool table_print(const struct history_call *call, const struct secrets *secrets,
                         bool is_first)
 {
+    const size_t count = json_array_size(call->http.json);
+    bool *is_wanted = rk_heap_zalloc(count, sizeof(*is_wanted));
     char *text = NULL;
     size_t size = 0;
     FILE *table = open_memstream(&text, &size);
@@ -125,9 +92,15 @@ static bool table_print(const struct history_call *call, const struct secrets *s
         fprintf(table, "INDEX\tTIME\tCAUSE\t%sVALUE\tAUTHOR\tMESSAGE\n",
                 call->is_recursive ? "KEY\t" : "");
     }
-    for (size_t i = 0; i < json_array_size(call->http.json); i++) {
-        row_print(table, call, i, secrets);
+    for (size_t i = 0; i < count; i++) {
+        is_wanted[i] = needs_previous(json_array_get(call->http.json, i), secrets);
     }
+    struct log_previous *previous = log_previous_find(call, is_wanted);
+    for (size_t i = 0; i < count; i++) {
+        row_print(table, call, i, log_previous_value(previous, i), secrets);
+    }
+    log_previous_free(previous);
+    rk_heap_free(is_wanted);
     (void)fclose(table);
     output_tabbed(call->http.cli->out,
                   (struct rk_bytes){.data = (const uint8_t *)text, .size = (uint32_t)size});
