@@ -310,7 +310,8 @@ static enum update listing_replace(struct listing_watch *watch, struct rk_bytes 
     struct rk_json_fault fault;
     struct rk_bytes value;
 
-    if (rk_json_check(text, DEPTH_MAX, &value, &fault) != RK_OK || text_trim(text).data[0] != '[') {
+    if (rk_json_check(text, DEPTH_MAX, &value, &fault) != RK_OK ||
+        !rk_bytes_has_prefix(text_trim(text), rk_bytes_of("["))) {
         return UPDATE_FAILED;
     }
     const enum update update =
