@@ -206,6 +206,7 @@ static size_t stream_header_take(char *data, size_t size, size_t count, void *co
     const struct client_stream *stream = streaming->stream;
     struct transfer *transfer = streaming->transfer;
     const bool is_last = size * count > 0 && (*data == '\r' || *data == '\n');
+    const size_t taken = transfer_header_take(data, size, count, transfer);
     long status = 0;
 
     curl_easy_getinfo(transfer->easy, CURLINFO_RESPONSE_CODE, &status);
@@ -214,7 +215,7 @@ static size_t stream_header_take(char *data, size_t size, size_t count, void *co
         transfer->own_fault = "the response body was not read";
         return 0;
     }
-    return transfer_header_take(data, size, count, transfer->response);
+    return taken;
 }
 
 static void stream_prepare(struct transfer *transfer, void *context)

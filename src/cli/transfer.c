@@ -259,7 +259,7 @@ void transfer_begin(struct transfer *transfer, const struct client_request *requ
     curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, transfer_body_take);
     curl_easy_setopt(easy, CURLOPT_WRITEDATA, &response->body);
     curl_easy_setopt(easy, CURLOPT_HEADERFUNCTION, transfer_header_take);
-    curl_easy_setopt(easy, CURLOPT_HEADERDATA, response);
+    curl_easy_setopt(easy, CURLOPT_HEADERDATA, transfer);
     curl_easy_setopt(easy, CURLOPT_PREREQFUNCTION, on_send);
     curl_easy_setopt(easy, CURLOPT_PREREQDATA, transfer);
     if (transfer->is_write) {

@@ -65,7 +65,7 @@ void transfers_results(CURLM *multi, const struct transfer *transfers, uint32_t 
                        CURLcode *results);
 void transfer_end(struct transfer *transfer, CURLcode code);
 
-/* A callback of libcurl: parses one header line into the client_response `context`. */
+/* A callback of libcurl: fills in the response of the transfer `context` once its head is complete. */
 size_t transfer_header_take(char *data, size_t size, size_t count, void *context);
 /* A libcurl callback: appends the received data to the buffer `context`. */
 size_t transfer_body_take(char *data, size_t size, size_t count, void *context);

@@ -45,32 +45,39 @@ void client_header(const struct client_response *response, const char *name, cha
     }
 }
 
-/* The server does not tell anonymous clients whether ACLs filtered the results. */
-static void omission_take(const char *data, size_t size, struct client_response *response)
+/* Returns the header's first value, or "". It is valid until the next call. */
+static const char *value_of(CURL *easy, const char *name)
 {
-    if (header_value(data, size, PROXY_TOKEN_HEADER ": true") != NULL) {
-        response->had_proxy_token = true;
-    } else if (header_value(data, size, "X-Consul-Results-Filtered-By-ACLs: true") != NULL) {
+    struct curl_header *header = NULL;
+
+    return curl_easy_header(easy, name, 0, CURLH_HEADER, -1, &header) == CURLHE_OK ? header->value
+                                                                                   : "";
+}
+
+static bool has_value(CURL *easy, const char *name, const char *value)
+{
+    return strcasecmp(value_of(easy, name), value) == 0;
+}
+
+/* The server does not tell anonymous clients whether ACLs filtered the results. */
+static void omission_take(CURL *easy, struct client_response *response)
+{
+    response->had_proxy_token |= has_value(easy, PROXY_TOKEN_HEADER, "true");
+    if (has_value(easy, "X-Consul-Results-Filtered-By-ACLs", "true")) {
         response->omission = "results that the token may not read are omitted";
     } else if (transfer_credentials()->token[0] == '\0' && !response->had_proxy_token &&
-               header_value(data, size, "X-Consul-Default-ACL-Policy: deny") != NULL) {
+               has_value(easy, "X-Consul-Default-ACL-Policy", "deny")) {
         response->omission = "no token was sent, so results that require one are omitted";
     }
 }
 
-static void readable_take(const char *data, size_t size, struct client_readable *readable)
+static void readable_take(const char *value, struct client_readable *readable)
 {
     static const char *const extents[] = {
         [CLIENT_READS_ALL] = "all", [CLIENT_READS_SOME] = "some", [CLIENT_READS_NONE] = "none"};
-    char line[128];
-    char extent[8];
+    char extent[8] = "";
 
-    (void)snprintf(line, sizeof(line), "%.*s", (int)size, data);
-    const char *value = header_value(line, strlen(line), "X-Raftkv-Readable:");
-    if (value == NULL || sscanf(value, "%7s %15[a-z] %23[0-9a-f]", extent, readable->resource,
-                                readable->rules) < 1) {
-        return;
-    }
+    (void)sscanf(value, "%7s %15[a-z] %23[0-9a-f]", extent, readable->resource, readable->rules);
     for (uint32_t i = CLIENT_READS_ALL; i <= CLIENT_READS_NONE; i++) {
         if (strcmp(extent, extents[i]) == 0) {
             readable->extent = (enum client_extent)i;
@@ -78,92 +85,56 @@ static void readable_take(const char *data, size_t size, struct client_readable 
     }
 }
 
-static void source_take(const char *data, size_t size, struct client_response *response)
+static void head_take(CURL *easy, struct client_response *response)
 {
-    const char *value = header_value(data, size, "X-Raftkv-Source:");
-    const char *end = data + size;
     uint8_t address[RK_IP_SIZE];
 
-    if (value == NULL) {
-        return;
+    const char *value = value_of(easy, "X-Raftkv-Outcome");
+    if (*value != '\0') {
+        response->outcome =
+            strcmp(value, "not-done") == 0 ? CLIENT_OUTCOME_NOT_DONE : CLIENT_OUTCOME_UNKNOWN;
     }
-    while (end > value && (end[-1] == '\r' || end[-1] == '\n')) {
-        end--;
-    }
-    if (rk_ip_parse(value, (size_t)(end - value), address)) {
+    value = value_of(easy, "X-Raftkv-Source");
+    if (rk_ip_parse(value, strlen(value), address)) {
         rk_ip_write(address, response->source);
     }
-}
-
-static void cluster_take(const char *data, size_t size, struct client_response *response)
-{
-    char line[128];
-
-    (void)snprintf(line, sizeof(line), "%.*s", (int)size, data);
-    const char *value = header_value(line, strlen(line), "X-Raftkv-Cluster:");
-    if (value != NULL) {
-        (void)snprintf(response->cluster, sizeof(response->cluster), "%.*s",
-                       (int)strspn(value, "0123456789abcdef"), value);
+    value = value_of(easy, "X-Raftkv-Cluster");
+    (void)snprintf(response->cluster, sizeof(response->cluster), "%.*s",
+                   (int)strspn(value, "0123456789abcdef"), value);
+    value = value_of(easy, ERROR_CODE_HEADER);
+    if (*value != '\0') {
+        response->stated_code = error_code_of_name(rk_bytes_of(value));
     }
-}
-
-static void code_take(const char *data, size_t size, struct client_response *response)
-{
-    char line[128];
-
-    (void)snprintf(line, sizeof(line), "%.*s", (int)size, data);
-    const char *value = header_value(line, strlen(line), ERROR_CODE_HEADER ":");
-    if (value != NULL) {
-        response->stated_code = error_code_of_name(
-            (struct rk_bytes){(const uint8_t *)value, (uint32_t)strcspn(value, " \t\r\n")});
+    value = value_of(easy, "X-Raftkv-Continue-After");
+    response->has_more = *value != '\0';
+    if (response->cursor != NULL) {
+        rk_buf_append_text(response->cursor, value);
     }
-}
-
-static void position_take(const char *data, size_t size, struct client_response *response)
-{
-    const char *cursor = header_value(data, size, "X-Raftkv-Continue-After:");
-    const char *at = header_value(data, size, "X-Raftkv-At:");
-
-    response->has_more = response->has_more || cursor != NULL;
-    while (cursor != NULL && response->cursor != NULL && (cursor < data + size) && *cursor > ' ') {
-        rk_buf_append_byte(response->cursor, (uint8_t)*cursor++);
+    response->index = strtoull(value_of(easy, "X-Consul-Index"), NULL, 10);
+    response->at_index = strtoull(value_of(easy, "X-Raftkv-At"), NULL, 10);
+    if (has_value(easy, "X-Cache", "HIT")) {
+        warning_print(rk_bytes_of("this answer is from a cache, and may be out of date"));
     }
-    if (at != NULL && *at >= '0' && *at <= '9') {
-        response->at_index = strtoull(at, NULL, 10);
-    }
+    omission_take(easy, response);
+    readable_take(value_of(easy, "X-Raftkv-Readable"), &response->readable);
 }
 
 size_t transfer_header_take(char *data, size_t size, size_t count, void *context)
 {
-    struct client_response *response = context;
-    const size_t header_size = size * count;
-    const char *outcome = header_value(data, header_size, "X-Raftkv-Outcome:");
-    const char *index = header_value(data, header_size, "X-Consul-Index:");
-    const char *warning = header_value(data, header_size, "X-Raftkv-Warning:");
+    const struct transfer *transfer = context;
+    struct client_response *response = transfer->response;
+    const size_t line_size = size * count;
+    const char *warning = header_value(data, line_size, "X-Raftkv-Warning:"); /* it can repeat */
 
-    if (outcome != NULL) {
-        response->outcome =
-            strncmp(outcome, "not-done", 8) == 0 ? CLIENT_OUTCOME_NOT_DONE : CLIENT_OUTCOME_UNKNOWN;
-    }
-    /* The line has no NUL, and strtoull() would skip the line break after an empty value. */
-    if (index != NULL && *index >= '0' && *index <= '9') {
-        response->index = strtoull(index, NULL, 10);
-    }
     if (warning != NULL && !response->hides_warnings) {
         warning_print_header((struct rk_bytes){.data = (const uint8_t *)warning,
-                                               .size = (uint32_t)(data + header_size - warning)});
+                                               .size = (uint32_t)(data + line_size - warning)});
     }
-    if (header_value(data, header_size, "X-Cache: HIT") != NULL) {
-        warning_print(rk_bytes_of("this answer is from a cache, and may be out of date"));
+    if (response->headers != NULL) { /* client_header() is called after the handle is gone */
+        rk_buf_append(response->headers, data, line_size);
     }
-    if (response->headers != NULL) {
-        rk_buf_append(response->headers, data, header_size);
+    if (line_size > 0 && (*data == '\r' || *data == '\n')) {
+        head_take(transfer->easy, response);
     }
-    omission_take(data, header_size, response);
-    readable_take(data, header_size, &response->readable);
-    source_take(data, header_size, response);
-    cluster_take(data, header_size, response);
-    code_take(data, header_size, response);
-    position_take(data, header_size, response);
-    return header_size;
+    return line_size;
 }
