@@ -1,6 +1,7 @@
 #include "cli/diff.h"
 
 #include <stdbool.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/equal.h"
@@ -149,6 +150,12 @@ static void changes_mark(struct lines before, struct lines after)
     }
     const int32_t total = before.count + after.count;
     const int32_t edits_max = total < EDITS_MAX ? total : EDITS_MAX;
+    /* A new or deleted value needs no search, and one that grows or shrinks this much would exceed its bounds. */
+    if (before.count == 0 || after.count == 0 || abs(before.count - after.count) > EDITS_MAX) {
+        all_mark(before);
+        all_mark(after);
+        return;
+    }
     int32_t *table =
         rk_heap_zalloc((size_t)(edits_max + 1) * (size_t)(edits_max + 2) / 2, sizeof(*table));
     if (!shortest_mark(table, edits_max, before, after)) {
