@@ -311,12 +311,32 @@ static const char *target_fault(const struct walk *walk, const char *real_path)
 
 static void entries_read(struct walk *walk, const char *real_path, const struct stat *info);
 
-static void entry_read(struct walk *walk)
+/* realpath() examines every component of a path, so it is called only for a link. `parent` is a real path. */
+static bool entry_resolve(const char *parent, const char *name, char *real_path, struct stat *info)
+{
+    char path[PATH_MAX];
+
+    if ((size_t)snprintf(path, sizeof(path), "%s/%s", strcmp(parent, "/") == 0 ? "" : parent,
+                         name) >= sizeof(path)) {
+        errno = ENAMETOOLONG;
+        return false;
+    }
+    if (lstat(path, info) != 0) {
+        return false;
+    }
+    if (S_ISLNK(info->st_mode)) {
+        return realpath(path, real_path) != NULL && lstat(real_path, info) == 0;
+    }
+    memcpy(real_path, path, strlen(path) + 1);
+    return true;
+}
+
+static void entry_read(struct walk *walk, const char *parent, const char *name)
 {
     char real_path[PATH_MAX];
     struct stat info;
 
-    const bool exists = realpath(walk->path, real_path) != NULL && lstat(real_path, &info) == 0;
+    const bool exists = entry_resolve(parent, name, real_path, &info);
     const int error = errno;
     if (exclusions_skip_entry(walk->exclusions, walk->path + walk->name_start,
                               exists && S_ISDIR(info.st_mode))) {
@@ -374,7 +394,7 @@ static void dot_file_report(const struct walk *walk, const char *name)
     }
 }
 
-static void child_read(struct walk *walk, const char *name)
+static void child_read(struct walk *walk, const char *parent, const char *name)
 {
     const size_t size = strlen(walk->path);
     const size_t room = sizeof(walk->path) - size;
@@ -384,7 +404,7 @@ static void child_read(struct walk *walk, const char *name)
     } else if (++walk->entries_count > ENTRIES_MAX) {
         fail(walk, "the directory has more than 1000000 entries");
     } else if (name[0] != '.') {
-        entry_read(walk);
+        entry_read(walk, parent, name);
     } else {
         dot_file_report(walk, name);
     }
@@ -409,7 +429,7 @@ static void entries_read(struct walk *walk, const char *real_path, const struct 
     }
     for (int i = 0; i < count; i++) {
         if (!is_stopped(walk)) {
-            child_read(walk, entries[i]->d_name);
+            child_read(walk, real_path, entries[i]->d_name);
         }
         free(entries[i]);
     }

@@ -6,6 +6,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+enum { TRAIL_DEPTH_MAX = 16 };
+
 static const char is_link[] = "the path contains a symbolic link, which is not followed";
 
 /* The functions that return a string return NULL on success, and otherwise the cause of the failure. */
@@ -54,51 +56,75 @@ static const char *file_replace(int directory, const char *name, struct rk_bytes
     return fault;
 }
 
-/* Replaces *directory with its subdirectory `name`. */
-static const char *directory_enter(int *directory, const char *name)
+/* The open directories on the way to the previous key. Keys come in order, so the next one shares most of them. */
+struct trail {
+    struct rk_bytes key;
+    uint32_t depth;
+    struct {
+        int fd;
+        uint32_t key_size; /* of the part of `key` that names it, with its slash */
+    } levels[TRAIL_DEPTH_MAX];
+};
+
+static void trail_leave(struct trail *trail)
 {
+    (void)close(trail->levels[trail->depth--].fd);
+}
+
+/* Below the deepest level, each directory takes the place of its parent. */
+static const char *trail_enter(struct trail *trail, const char *name, uint32_t key_size)
+{
+    const int parent = trail->levels[trail->depth].fd;
     struct stat info;
 
-    if (mkdirat(*directory, name, 0777) != 0 && errno != EEXIST) {
+    if (mkdirat(parent, name, 0777) != 0 && errno != EEXIST) {
         return strerror(errno);
     }
-    const int next = openat(*directory, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    const int next = openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
     if (next < 0) {
         const char *fault = strerror(errno);
-        return fstatat(*directory, name, &info, AT_SYMLINK_NOFOLLOW) == 0 && S_ISLNK(info.st_mode)
+        return fstatat(parent, name, &info, AT_SYMLINK_NOFOLLOW) == 0 && S_ISLNK(info.st_mode)
                    ? is_link
                    : fault;
     }
-    (void)close(*directory);
-    *directory = next;
+    if (trail->depth == TRAIL_DEPTH_MAX - 1) {
+        trail_leave(trail);
+    }
+    trail->depth++;
+    trail->levels[trail->depth].fd = next;
+    trail->levels[trail->depth].key_size = key_size;
     return NULL;
 }
 
+static bool trail_leads_to(const struct trail *trail, struct rk_bytes key)
+{
+    const uint32_t size = trail->levels[trail->depth].key_size;
+
+    return size <= key.size && memcmp(trail->key.data, key.data, size) == 0;
+}
+
 /* key_file_name_fault() has accepted the key, so no component is empty or starts with a dot. */
-static const char *key_write(int root, const struct key_folder *folder,
-                             const struct key_record *record, bool is_secret)
+static const char *key_write(struct trail *trail, const struct key_record *record, bool is_secret)
 {
     char path[RK_KEY_SIZE_MAX + 1];
-    char *name = path + folder->size;
-    int directory = fcntl(root, F_DUPFD_CLOEXEC, 0);
     const char *fault = NULL;
 
-    if (directory < 0) {
-        return strerror(errno);
+    while (trail->depth > 0 && !trail_leads_to(trail, record->key)) {
+        trail_leave(trail);
     }
+    trail->key = record->key;
     rk_bytes_copy(path, record->key);
     path[record->key.size] = '\0';
+    char *name = path + trail->levels[trail->depth].key_size;
     for (char *slash = strchr(name, '/'); fault == NULL && slash != NULL;
          slash = strchr(name, '/')) {
         *slash = '\0';
-        fault = directory_enter(&directory, name);
+        fault = trail_enter(trail, name, (uint32_t)(slash + 1 - path));
         name = slash + 1;
     }
-    if (fault == NULL) {
-        fault = file_replace(directory, name, record->value, is_secret);
-    }
-    (void)close(directory);
-    return fault;
+    return fault != NULL
+               ? fault
+               : file_replace(trail->levels[trail->depth].fd, name, record->value, is_secret);
 }
 
 struct tally {
@@ -112,6 +138,7 @@ static struct tally keys_write(const struct cli *cli, int root, const struct key
                                const struct key_set *keys, const struct secrets *secrets)
 {
     struct tally tally = {.written = 0};
+    struct trail trail = {.levels = {{.fd = root, .key_size = (uint32_t)folder->size}}};
     char reason[256];
 
     for (uint32_t i = 0; i < keys->count; i++) {
@@ -129,7 +156,7 @@ static struct tally keys_write(const struct cli *cli, int root, const struct key
         const bool is_secret = secrets_hide(secrets, record->key);
         if (fault != NULL) {
             tally.skipped++;
-        } else if ((fault = key_write(root, folder, record, is_secret)) != NULL) {
+        } else if ((fault = key_write(&trail, record, is_secret)) != NULL) {
             tally.failed++;
         } else {
             tally.written++;
@@ -138,6 +165,9 @@ static struct tally keys_write(const struct cli *cli, int root, const struct key
         }
         (void)snprintf(reason, sizeof(reason), "not exported: %s", fault);
         key_report(cli, record->key, reason);
+    }
+    while (trail.depth > 0) {
+        trail_leave(&trail);
     }
     return tally;
 }

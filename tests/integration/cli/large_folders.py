@@ -7,7 +7,9 @@ import json
 import os
 import random
 import signal
+import tempfile
 import threading
+from pathlib import Path
 
 from harness.cases import cases_in, run_cases, same
 from key_commands import DEADLINE_S, Terminal, api, entries, run, store
@@ -192,6 +194,24 @@ def test_large_flags_stay_exact():
         assert key in run("kv", "import", "--dry-run", stdin=export.encode())
         run("kv", "import", stdin=export.encode(), says="raftkv kv revert")
         same(entries()[key]["Flags"], old)
+
+
+def test_trees_of_any_shape_are_exported_and_read_back():
+    rng = random.Random(4)
+    keys = {"/".join(["tree", *rng.choices(["a", "ab", "a-", "ü"], [9, 1, 1, 1], k=rng.randrange(24)), f"k{i}"]):
+            str(i) for i in range(400)}
+    load(keys)
+    with tempfile.TemporaryDirectory() as folder:
+        run("kv", "export", "tree/", "--dir", folder)
+        same({f"tree/{path.relative_to(folder)}": path.read_text() for path in Path(folder).rglob("k*")}, keys)
+        run("kv", "sync", folder, "tree/", "--delete", "--check")
+
+
+def test_value_that_grows_beyond_the_search_is_shown_whole():
+    lines = [f"line {i}" for i in range(2500)]
+    load({"grown/old": "first\nlast\n", "grown/new": "\n".join(["first", *lines, "last", ""])})
+    shown = run("kv", "diff", "grown/old", "grown/new").splitlines()
+    same(shown[-2502:], [" first", *(f"+{line}" for line in lines), " last"])
 
 
 run_cases(cases_in(globals()))
