@@ -67,7 +67,7 @@ exports['a service row counts its instances, and Back returns to the search'] = 
 };
 
 exports['a change of one check transfers only its part of the catalog'] = async ({ page, node }) => {
-  const instance = (i) => [`farm-${i % 10}`, { Service: 'herd', ID: `herd-${i}` }];
+  const instance = (i) => [`barn-${i % 10}`, { Service: 'herd', ID: `herd-${i}` }];
   await Promise.all(Array.from({ length: 300 }, (_, i) => node.register(...instance(i))));
   await page.open(node, 'services?service=herd');
   await page.sees('.heading', '300 instances');
@@ -75,13 +75,13 @@ exports['a change of one check transfers only its part of the catalog'] = async 
   await node.register(...instance(7), 'critical', 'strayed');
   await page.sees('.heading', '300 instances, 1 failing');
   await page.sees('tbody tr:first-child .output', 'strayed');
-  await node.put('catalog/deregister', { Node: 'farm-7', ServiceID: 'herd-7' });
+  await node.put('catalog/deregister', { Node: 'barn-7', ServiceID: 'herd-7' });
   await page.sees('.heading', '299 instances');
   const sizes = await page.evaluate(`performance.getEntriesByType('resource')
     .filter(({ name }) => name.includes('health/instances')).map((one) => one.decodedBodySize)`);
   assert(sizes.length > 0 && Math.max(...sizes) < 30000, String(sizes));
   assert.deepStrictEqual((await page.texts('.instances strong')).slice(0, 3), ['herd-0', 'herd-10', 'herd-100']);
-  await Promise.all(Array.from({ length: 10 }, (_, i) => node.put('catalog/deregister', { Node: `farm-${i}` })));
+  await Promise.all(Array.from({ length: 10 }, (_, i) => node.put('catalog/deregister', { Node: `barn-${i}` })));
 };
 
 exports['nodes with failing instances come first, then those with warnings'] = async ({ page, node }) => {
