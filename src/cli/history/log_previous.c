@@ -5,12 +5,16 @@
 #include <stdlib.h>
 
 #include "base/heap.h"
+#include "base/min.h"
 #include "base/text/parse.h"
 #include "cli/key_record.h"
 
 enum {
     LISTED_ROWS_MIN = 8,      /* for fewer, a listing saves little */
-    ENTRIES_PER_REQUEST = 32, /* listing this many costs about as much as one more request */
+    BYTES_PER_REQUEST = 8192, /* listing this much costs about as much as one more request */
+    /* A listing has the values of unrelated keys too, which may be large, so the first one is short. */
+    FIRST_LIMIT = 8,
+    LIMIT_FACTOR = 16,
 };
 
 enum step {
@@ -30,6 +34,7 @@ struct row {
 
 struct log_previous {
     size_t count;
+    size_t limit; /* of the next listing */
     struct row rows[];
 };
 
@@ -93,7 +98,7 @@ static int row_compare(const void *left, const void *right)
                             rk_buf_bytes(&(*(struct row *const *)right)->key));
 }
 
-/* Advances the rows of `step` with listings at `index`, unless their keys are too far apart. */
+/* Advances the rows of `step` with listings at `index`, unless too much lies between their keys. */
 static void step_run(struct log_previous *previous, struct history_call *read, enum step step,
                      uint64_t index)
 {
@@ -106,11 +111,14 @@ static void step_run(struct log_previous *previous, struct history_call *read, e
         }
     }
     qsort(rows, count, sizeof(struct row *), row_compare);
-    const size_t limit = 2 * count;
-    for (size_t done = 0, covered = limit;
-         count - done >= LISTED_ROWS_MIN && covered * ENTRIES_PER_REQUEST >= limit;
-         done += covered) {
-        covered = listing_read(read, index, limit, rows + done, count - done);
+    for (size_t done = 0; count - done >= LISTED_ROWS_MIN;) {
+        const size_t limit = rk_min_u64(previous->limit, 2 * count);
+        const size_t covered = listing_read(read, index, limit, rows + done, count - done);
+        if (read->http.response.body.size >= covered * BYTES_PER_REQUEST) {
+            break;
+        }
+        previous->limit = rk_max_u64(previous->limit, limit * LIMIT_FACTOR);
+        done += covered;
     }
     rk_heap_free(rows);
 }
@@ -165,6 +173,7 @@ struct log_previous *log_previous_find(const struct history_call *call, const bo
     struct history_call read = *call;
 
     previous->count = count;
+    previous->limit = FIRST_LIMIT;
     read.http = call_begin(call->http.cli, "GET", "", NULL);
     read.http.is_paced = true;
     read.http.request.keeps_connection = true;

@@ -155,6 +155,18 @@ def test_log_takes_a_few_requests_for_each_page():
     assert len(sizes) <= 15, len(sizes)
 
 
+def test_log_does_not_download_the_large_neighbours_of_its_keys():
+    for i in range(20):
+        api("PUT", f"kv/mixed/{i}/conf", LONG + "1")
+        for blob in range(4):
+            api("PUT", f"kv/mixed/{i}/blob{blob}", "x" * 50000)
+    for i in range(20):
+        api("PUT", f"kv/mixed/{i}/conf", LONG + "2")
+    with relay() as (address, sizes):
+        same(list(log_values("mixed", "--recurse", "--limit=20", address).values()), ["-1 +2"] * 20)
+    assert sum(sizes) < 600000, sum(sizes)
+
+
 def test_grep_finds_a_word_as_the_equivalent_expression_does():
     rng = random.Random(3)
     parts = [b"a", b"b", b"ab", b" ", b"\n", b"\r\n", b"\r", "é".encode()]
