@@ -14,10 +14,8 @@
 #include "server/gateway_internal.h"
 
 enum {
-    GZIPS_MAX = 6,
-    /* Slow readers must leave some for cached responses. */
-    GZIPS_FOR_STREAMS_MAX = 4,
-    /* Compression costs more than rendering, and is wasted on data that is about to change again. It may take
+    GZIPS_MAX = 4, /* at once, for each budget */
+    /* Compression costs more than rendering, and is wasted on data that is about to change again. Each budget has
      * one part in GZIP_SHARE of the loop's time, averaged over GZIP_WINDOW_US. */
     GZIP_SHARE = 20,
     GZIP_WINDOW_US = 2000000,
@@ -33,26 +31,25 @@ bool gateway_gzip_is_wanted(const struct call *call, uint32_t status)
            accept_encoding_has_gzip(call->api.request);
 }
 
-struct gzip_packer *gateway_gzip_begin(struct gateway_loop *loop)
+struct gzip_packer *gateway_gzip_begin(struct gzip_budget *budget)
 {
-    if (loop->gzips_count == GZIPS_MAX ||
-        loop->gzip_paid_us >= rk_monotonic_us() + GZIP_WINDOW_US) {
+    if (budget->count == GZIPS_MAX || budget->paid_us >= rk_monotonic_us() + GZIP_WINDOW_US) {
         return NULL;
     }
-    loop->gzips_count++;
+    budget->count++;
     return gzip_packer_new();
 }
 
-void gateway_gzip_end(struct gateway_loop *loop, struct gzip_packer *packer)
+void gateway_gzip_end(struct gzip_budget *budget, struct gzip_packer *packer)
 {
     gzip_packer_free(packer);
-    loop->gzips_count--;
+    budget->count--;
 }
 
-void gateway_gzip_charge(struct gateway_loop *loop, uint64_t began_us)
+void gateway_gzip_charge(struct gzip_budget *budget, uint64_t began_us)
 {
-    loop->gzip_paid_us = rk_max_u64(loop->gzip_paid_us, began_us) +
-                         GZIP_SHARE * rk_min_u64(rk_monotonic_us() - began_us, CHARGE_US_MAX);
+    budget->paid_us = rk_max_u64(budget->paid_us, began_us) +
+                      GZIP_SHARE * rk_min_u64(rk_monotonic_us() - began_us, CHARGE_US_MAX);
 }
 
 void gateway_gzip_mark(struct http_response *response)
@@ -79,7 +76,7 @@ void gateway_gzip_mark(struct http_response *response)
 struct gzip_stream {
     struct http_stream stream; /* must be first */
     struct http_stream *inner;
-    struct gateway_loop *loop;
+    struct gzip_budget *budget;
     struct gzip_packer *packer;
     struct rk_bytes input; /* the part of `block` that is not yet compressed */
     bool has_more_output;  /* the last step filled the reader's buffer */
@@ -108,7 +105,7 @@ static size_t stream_read(struct http_stream *stream, uint8_t *data, size_t size
         filled = gzip_pack(gzip->packer, &gzip->input, gzip->is_last_input ? GZIP_END : GZIP_PUSH,
                            data, size, &gzip->is_over);
         gzip->has_more_output = filled == size;
-        gateway_gzip_charge(gzip->loop, began_us);
+        gateway_gzip_charge(gzip->budget, began_us);
     }
     return filled;
 }
@@ -118,16 +115,15 @@ static void stream_close(struct http_stream *stream)
     struct gzip_stream *gzip = (struct gzip_stream *)(void *)stream;
 
     gzip->inner->close(gzip->inner);
-    gateway_gzip_end(gzip->loop, gzip->packer);
+    gateway_gzip_end(gzip->budget, gzip->packer);
     rk_heap_free(gzip);
 }
 
 void gateway_gzip_stream(const struct call *call, struct http_response *response)
 {
-    struct gateway_loop *loop = call->loop;
-    const bool is_wanted =
-        loop->gzips_count < GZIPS_FOR_STREAMS_MAX && gateway_gzip_is_wanted(call, response->status);
-    struct gzip_packer *packer = is_wanted ? gateway_gzip_begin(loop) : NULL;
+    struct gzip_budget *budget = &call->loop->stream_gzips;
+    struct gzip_packer *packer =
+        gateway_gzip_is_wanted(call, response->status) ? gateway_gzip_begin(budget) : NULL;
 
     if (packer == NULL) {
         return;
@@ -135,7 +131,7 @@ void gateway_gzip_stream(const struct call *call, struct http_response *response
     struct gzip_stream *gzip = rk_heap_zalloc(1, sizeof(*gzip));
     gzip->stream = (struct http_stream){.read = stream_read, .close = stream_close};
     gzip->inner = response->stream;
-    gzip->loop = loop;
+    gzip->budget = budget;
     gzip->packer = packer;
     response->stream = &gzip->stream;
     gateway_gzip_mark(response);

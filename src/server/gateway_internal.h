@@ -79,6 +79,11 @@ struct answered {
     uint64_t passed_us;
 };
 
+struct gzip_budget {
+    uint64_t paid_us; /* when it is full again */
+    uint32_t count;   /* compressions in progress */
+};
+
 struct gateway_loop {
     struct gateway *gateway;
     uint32_t number; /* its place in gateway->loops */
@@ -102,9 +107,10 @@ struct gateway_loop {
     const struct api_route
         *queued_route; /* route of the last read that was rendered but had to queue */
     parameter_set queued_parameters;
-    uint64_t render_us;    /* spent on new renderings in this iteration */
-    uint64_t gzip_paid_us; /* gzip rate limiter: time when its budget is full again */
-    uint32_t gzips_count;
+    uint64_t render_us; /* spent on new renderings in this iteration */
+    /* Separate, because a stream can overdraw its budget for long, and a slow reader keeps its place. */
+    struct gzip_budget cached_gzips;
+    struct gzip_budget stream_gzips;
     struct rk_buf identity;                           /* scratch for a request's cache key */
     uint8_t body_room[GATEWAY_BODY_ROOM_SIZE];        /* scratch for a response body */
     struct held_stream *held[GATEWAY_SLOTS_PER_LOOP]; /* by slot; NULL if it is not in use */
@@ -127,7 +133,7 @@ struct gateway {
     struct api_options api_options; /* owns client_loads */
     _Atomic uint32_t uploads_count; /* backup uploads; each also needs a file */
     struct http_sharing sharing;
-    bool has_logged_little_memory;
+    uint32_t logged_limit;           /* of connections; 0 until memory has lowered it */
     struct http_budget *budget;      /* owned */
     struct ledger *streams_memory;   /* owned; bytes that event streams hold between slices */
     _Atomic uint64_t backup_sent_ms; /* see gateway_backup_sent_ms() */
@@ -229,11 +235,11 @@ void gateway_render_end(struct call *call);
 
 /* gateway_gzip.c */
 bool gateway_gzip_is_wanted(const struct call *call, uint32_t status);
-/* Returns NULL if the loop has no time or memory to spare. */
-struct gzip_packer *gateway_gzip_begin(struct gateway_loop *loop);
-void gateway_gzip_end(struct gateway_loop *loop, struct gzip_packer *packer);
+/* Returns NULL if the budget is used up. */
+struct gzip_packer *gateway_gzip_begin(struct gzip_budget *budget);
+void gateway_gzip_end(struct gzip_budget *budget, struct gzip_packer *packer);
 /* Counts the time since `began_us` as spent on compression. */
-void gateway_gzip_charge(struct gateway_loop *loop, uint64_t began_us);
+void gateway_gzip_charge(struct gzip_budget *budget, uint64_t began_us);
 /* Sets the headers of a compressed response. */
 void gateway_gzip_mark(struct http_response *response);
 /* Compresses the stream of a listing, if that is wanted and affordable. */

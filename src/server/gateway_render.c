@@ -57,7 +57,7 @@ static bool wants_gzip(const struct call *call)
 
 static void compression_stop(struct call *call)
 {
-    gateway_gzip_end(call->loop, call->read.gzip);
+    gateway_gzip_end(&call->loop->cached_gzips, call->read.gzip);
     call->read.gzip = NULL;
 }
 
@@ -88,7 +88,7 @@ static void compress_slice(struct call *call)
     do {
         has_more = compress_step(call);
     } while (has_more && rk_monotonic_us() - began_us < SLICE_US);
-    gateway_gzip_charge(call->loop, began_us);
+    gateway_gzip_charge(&call->loop->cached_gzips, began_us);
     if (has_more) {
         gateway_wait(call, NULL);
         return;
@@ -109,7 +109,7 @@ static bool compression_begin(struct call *call)
 {
     struct cached_response *entry = call->read.entry;
 
-    call->read.gzip = gateway_gzip_begin(call->loop);
+    call->read.gzip = gateway_gzip_begin(&call->loop->cached_gzips);
     if (call->read.gzip == NULL) {
         return false;
     }
