@@ -8,44 +8,58 @@
 #include "api/router.h"
 #include "base/array.h"
 
-/* Requests that keep a session or a check alive, probes, and the requests of `raftkv doctor`. */
-static bool is_essential(const struct api_route *route)
-{
-    static const struct {
-        enum http_method method;
-        const char *prefix;
-    } rows[] = {
-        {HTTP_PUT, "/v1/session/renew/"},
-        {HTTP_PUT, "/v1/agent/check/pass/"},
-        {HTTP_PUT, "/v1/agent/check/warn/"},
-        {HTTP_PUT, "/v1/agent/check/fail/"},
-        {HTTP_PUT, "/v1/agent/check/update/"},
-        {HTTP_GET, "/healthz"},
-        {HTTP_GET, "/readyz"},
-        {HTTP_GET, "/metrics"},
-        {HTTP_GET, "/v1/agent/health/"},
-        {HTTP_GET, "/v1/status/"},
-        {HTTP_GET, "/v1/cluster/members"},
-        {HTTP_GET, "/v1/health/state/"},
-    };
-
-    for (size_t i = 0; i < RK_COUNT_OF(rows); i++) {
-        if (route->method == rows[i].method &&
-            strncmp(route->path, rows[i].prefix, strlen(rows[i].prefix)) == 0) {
-            return true;
-        }
-    }
-    return strcmp(route->path, "/v1/apps") == 0;
-}
-
-static bool may_block(const struct api_call *call)
+static bool has_parameter(const struct api_call *call, const char *name)
 {
     for (uint32_t i = 0; i < call->fields_count; i++) {
-        if (strcmp(call->fields[i].name, "index") == 0) {
+        if (strcmp(call->fields[i].name, name) == 0) {
             return true;
         }
     }
     return false;
+}
+
+/* Requests that keep something alive or give it up, probes, and those that an operator needs in a shortage. */
+static bool is_essential(const struct api_call *call)
+{
+    const struct api_route *route = call->route;
+    static const struct {
+        enum http_method method;
+        const char *prefix;
+        const char *parameter; /* that it must have, or NULL */
+    } rows[] = {
+        {HTTP_PUT, "/v1/session/renew/", NULL},
+        {HTTP_PUT, "/v1/agent/check/pass/", NULL},
+        {HTTP_PUT, "/v1/agent/check/warn/", NULL},
+        {HTTP_PUT, "/v1/agent/check/fail/", NULL},
+        {HTTP_PUT, "/v1/agent/check/update/", NULL},
+        {HTTP_PUT, "/v1/session/destroy/", NULL},
+        {HTTP_PUT, "/v1/kv/", "release"},
+        {HTTP_PUT, "/v1/locks/", "release"},
+        {HTTP_PUT, "/v1/agent/service/deregister/", NULL},
+        {HTTP_PUT, "/v1/agent/check/deregister/", NULL},
+        {HTTP_PUT, "/v1/catalog/deregister", NULL},
+        {HTTP_DELETE, "/v1/kv/", "recurse"},
+        {HTTP_GET, "/v1/snapshot", NULL},
+        {HTTP_PUT, "/v1/snapshot", NULL},
+        {HTTP_PUT, "/v1/agent/reload", NULL},
+        {HTTP_POST, "/v1/operator/raft/transfer-leader", NULL},
+        {HTTP_GET, "/healthz", NULL},
+        {HTTP_GET, "/readyz", NULL},
+        {HTTP_GET, "/metrics", NULL},
+        {HTTP_GET, "/v1/agent/health/", NULL},
+        {HTTP_GET, "/v1/status/", NULL},
+        {HTTP_GET, "/v1/cluster/members", NULL},
+        {HTTP_GET, "/v1/health/state/", NULL},
+    };
+
+    for (size_t i = 0; i < RK_COUNT_OF(rows); i++) {
+        if (route->method == rows[i].method &&
+            strncmp(route->path, rows[i].prefix, strlen(rows[i].prefix)) == 0 &&
+            (rows[i].parameter == NULL || has_parameter(call, rows[i].parameter))) {
+            return true;
+        }
+    }
+    return strcmp(route->path, "/v1/apps") == 0;
 }
 
 struct ledger_client head_client(const struct api_call *call)
@@ -60,7 +74,7 @@ struct ledger_client head_client(const struct api_call *call)
     }
     if (call->route != NULL && call->route->is_heartbeat) {
         client.lane = LEDGER_HEARTBEAT;
-    } else if (call->route != NULL && !may_block(call) && is_essential(call->route)) {
+    } else if (call->route != NULL && !has_parameter(call, "index") && is_essential(call)) {
         client.lane = LEDGER_ESSENTIAL;
     }
     return client;

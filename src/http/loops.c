@@ -32,6 +32,7 @@ enum {
     LATE_MS = 100, /* a loop is behind if a full batch of connections has waited this long */
     /* A loop that is behind takes in far more than it serves, so that they wait where it can choose among them. */
     ADMITS_PER_TURN_MAX = 32,
+    BEYOND_MEMORY_LIMIT_MAX = 2048, /* connections; most of them only wait to be read */
 };
 
 enum loops_phase { LOOPS_SERVE, LOOPS_DRAIN, LOOPS_STOP };
@@ -97,11 +98,18 @@ static bool note_queue_age(struct loop *loop, int socket)
     return age_ms >= LATE_MS;
 }
 
-static uint32_t connections_max(const struct http_loops *loops)
+static uint32_t limit_in_force(const struct http_loops *loops)
 {
     const struct http_server_options *server = &loops->options.server;
 
     return server->sharing != NULL ? server->sharing->connections_max : server->connections_max;
+}
+
+/* A limit that comes from memory is enforced by the servers, which can tell a renewal from a watch. */
+static uint32_t connections_max(const struct http_loops *loops)
+{
+    return (uint32_t)rk_min_u64(loops->options.server.connections_max,
+                                limit_in_force(loops) + BEYOND_MEMORY_LIMIT_MAX);
 }
 
 /* ---- accepting: the first loop's ---- */
@@ -597,7 +605,7 @@ struct http_server_counts http_loops_counts(const struct http_loops *loops)
 {
     struct http_server_counts sum = {
         .refused = atomic_load(&loops->turned_away) + http_overflow_refused_count(loops->overflow),
-        .connections_max = connections_max(loops),
+        .connections_max = limit_in_force(loops),
         .body_bytes_max = http_budget_size(loops->options.server.budget)};
 
     for (uint32_t i = 0; i < loops->count; i++) {

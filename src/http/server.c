@@ -162,7 +162,8 @@ static enum MHD_Result on_head(struct http_exchange *exchange, const char *metho
     }
     if (!http_sharing_admit(exchange, verdict.has_body)) {
         return http_refuse(exchange, 429,
-                           "too many connections are open, and this client holds its share of them "
+                           "too many connections are open: the node is full, or this client holds "
+                           "its share of them "
                            "(max-connections, or fewer if memory is short); close unused watches, "
                            "or retry with backoff",
                            true);

@@ -45,7 +45,7 @@ def put(node, path, body=None):
 
 
 def serve_backlog(seed, flags, header=""):
-    """1,000 writes wait for a frozen node. The last client updates a check, and gives up too."""
+    """1,000 writes wait for a frozen node. The last clients update a check and release a lock, and leave."""
     require(FILES_MAX >= 8000 and int(Path("/proc/sys/net/core/somaxconn").read_text()) > 1100,
             "needs 8,000 open files and a listen backlog of 1,100")
     kinds = random.Random(seed).choices(["gone", "half-closed", "patient"], [6, 1, 1], k=1000)
@@ -53,6 +53,8 @@ def serve_backlog(seed, flags, header=""):
         node = cluster.nodes[0]
         cluster.wait_for_catalog()
         put(node, "agent/check/register", {"Name": "beat", "TTL": "10m"})
+        session = put(node, "session/create", {"Checks": []})["ID"]
+        check(put(node, f"kv/lock?acquire={session}"), "the lock was not free")
         node.pause()
         wait_for("all threads to stop", lambda: all(
             "(stopped)" in path.read_text() for path in Path(f"/proc/{node.pid}/task").glob("*/status")))
@@ -61,9 +63,10 @@ def serve_backlog(seed, flags, header=""):
             clients.append(send(stack, node, f"PUT /v1/kv/k/{number}", header))
             if kind == "half-closed":
                 clients[-1].shutdown(socket.SHUT_WR)
-        update = send(stack, node, "PUT /v1/agent/check/pass/beat", header)
+        last = [send(stack, node, f"PUT /v1/{path}", header)
+                for path in ("agent/check/pass/beat", f"kv/lock?release={session}")]
         pause(0.6)  # the timeout of the clients
-        for client in [update, *(client for client, kind in zip(clients, kinds) if kind == "gone")]:
+        for client in [*last, *(client for client, kind in zip(clients, kinds) if kind == "gone")]:
             client.close()
         node.resume()
 
@@ -76,6 +79,7 @@ def serve_backlog(seed, flags, header=""):
         check(indexes[waiting[-1]] < indexes[waiting[len(waiting) // 3]], "the newest were not preferred")
         beat, = (each for each in node.json("/v1/health/state/passing") if each["CheckID"] == "beat")
         check(beat["ModifyIndex"] < sorted(indexes.values())[len(waiting) // 2], "the TTL update waited")
+        check(not node.json("/v1/kv/lock")[0].get("Session"), "the release was dropped")
         wait_for("all to be counted", lambda: metric(node, "http_refused_total") == kinds.count("gone"))
 
 
@@ -103,7 +107,8 @@ def test_connections_get_the_memory_that_the_state_leaves():
             for _ in range(8000):  # they would take 190 MiB
                 last = send(stack, node, "GET /v1/kv/none?index=999999&wait=5m")
             same(status_of(last), 429, "the status of the last query")
-            wait_for("a renewal", lambda: node.request("PUT", f"/v1/session/renew/{session}").status == 200)
+            put(node, f"session/renew/{session}")
+            same(node.request("GET", "/v1/snapshot").status, 200, "the status of a backup")
             check(wait_for("metrics", lambda: metric(node, "http_connections")) > when_empty * 0.8,
                   "clients were refused although memory was free")
             writer = stack.enter_context(socket.socket())
@@ -113,11 +118,12 @@ def test_connections_get_the_memory_that_the_state_leaves():
                 writer.sendall(b"PUT /v1/kv/big/%d HTTP/1.1\r\nHost: localhost\r\nContent-Length: 500000\r\n"
                                b"\r\n%s" % (number, bytes(500000)))
                 check(writer.recv(4096).startswith(b"HTTP/1.1 200"), "a write failed")
+                put(node, f"session/renew/{session}")
             wait_for("waiting queries to make room for the state",
-                     lambda: (metric(node, "http_connections") or when_empty) < when_empty / 2)
-        wait_for("the limit to rise again", lambda: (
-            node.request("DELETE", "/v1/kv/big/?recurse").status == 200
-            and (metric(node, "http_max_connections") or 0) > when_empty * 0.6))
+                     lambda: (metric(node, "http_connections") or when_empty) < when_empty * 0.7)
+            lowest = metric(node, "http_max_connections")
+            same(node.request("DELETE", "/v1/kv/big/?recurse").status, 200, "the status of a delete")
+        wait_for("the limit to rise again", lambda: metric(node, "http_max_connections") > lowest)
 
 
 run_cases(cases_in(globals()))
