@@ -75,13 +75,14 @@ class Target(NamedTuple):
             _, status, usage = os.wait4(process.pid, 0)
             process.returncode = os.waitstatus_to_exitcode(status)
             errors.seek(0)
-            check(process.returncode in case.statuses, f"{command}: {process.returncode} {errors.read(500)!r}")
+            check(process.returncode in case.statuses,
+                  f"{command}: status {process.returncode}: {errors.read(500)!r}")
         return Cost((usage.ru_utime + usage.ru_stime) * 1000 + self.server_cpu_ms() - cpu_ms,
                     int((self.folder / "peak").read_text().split()[-1]) / 1024
                     + self.server_peak_mib() - peak_mib)
 
     def measure(self, command: str, case: Case) -> Cost:
-        """Other processes only add CPU time, so it takes the least. A heap is reused, so it takes the most."""
+        """Takes the least CPU time, since noise only adds, and the most memory, since a heap is reused."""
         samples = []
         for place, number in zip(range(SAMPLES), serial_numbers):
             self.names["secret"] = self.names.get(f"secret{place}", "")  # avoids the response cache

@@ -210,12 +210,13 @@ def test_large_flags_stay_exact():
 
 def test_trees_of_any_shape_are_exported_and_read_back():
     rng = random.Random(4)
-    keys = {"/".join(["tree", *rng.choices(["a", "ab", "a-", "ü"], [9, 1, 1, 1], k=rng.randrange(24)), f"k{i}"]):
-            str(i) for i in range(400)}
+    paths = [rng.choices(["a", "ab", "a-", "ü"], [9, 1, 1, 1], k=rng.randrange(24)) for _ in range(400)]
+    keys = {"/".join(["tree", *path, f"k{i}"]): str(i) for i, path in enumerate(paths)}
     load(keys)
     with tempfile.TemporaryDirectory() as folder:
         run("kv", "export", "tree/", "--dir", folder)
-        same({f"tree/{path.relative_to(folder)}": path.read_text() for path in Path(folder).rglob("k*")}, keys)
+        files = Path(folder).rglob("k*")
+        same({f"tree/{path.relative_to(folder)}": path.read_text() for path in files}, keys)
         run("kv", "sync", folder, "tree/", "--delete", "--check")
 
 
