@@ -37,7 +37,7 @@ void gateway_stop_worker(struct gateway *gateway);
 /* Fails the logins that wait for a key set. Must be called before the loops stop. */
 void gateway_stop_logins(struct gateway *gateway);
 
-/* Call once a second. Limits the connections to those that fit in the memory that the state leaves. Thread: the main one. */
+/* Call before gateway_open(), and once a second. Limits the connections to those that fit in the memory that the state leaves. Thread: the main one. */
 void gateway_limit_connections(struct gateway *gateway);
 
 /* Call once a second. Logs how many rejections the audit rate limit dropped, and resets it. Thread: the main one. */

@@ -291,6 +291,7 @@ static enum rk_status start_all(struct lifecycle *life)
     }
     if (status == RK_OK) {
         life->gateway = gateway_new(life->options, life->node, life->board);
+        gateway_limit_connections(life->gateway);
         gateway_add_worker(life->gateway, slots_of_loops(life->options) + SLOT_WORKER);
         status = gateway_open(life->gateway, &life->loops, life->message);
     }
