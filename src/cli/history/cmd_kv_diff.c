@@ -205,7 +205,7 @@ static bool few_keys_read(struct comparison *comparison)
 {
     struct side *after = &comparison->after;
     const struct point since = point_of_index(comparison->before.index);
-    const char *keys[FEW_KEYS_MAX + 1] = {};
+    const char *keys[FEW_KEYS_MAX + 1] = {0};
     size_t count = 0;
 
     if (after->is_current) {
@@ -408,8 +408,8 @@ static bool side_open(const struct side *side, struct key_list *list, struct key
 static bool sides_compare(struct comparison *comparison)
 {
     struct key_list lists[2];
-    struct key_record before = {};
-    struct key_record after = {};
+    struct key_record before = {0};
+    struct key_record after = {0};
     bool has_before = side_open(&comparison->before, &lists[0], &before);
     bool has_after = side_open(&comparison->after, &lists[1], &after);
 

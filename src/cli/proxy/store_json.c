@@ -37,7 +37,7 @@ struct proxy_entry *proxy_entry_of_registration(enum proxy_kind kind, const char
 {
     static const char *const names[FIELDS_COUNT] = {"ID",        "Name",       "CheckID", "Address",
                                                     "ServiceID", "service_id", "Port"};
-    struct rk_json_value fields[FIELDS_COUNT] = {};
+    struct rk_json_value fields[FIELDS_COUNT] = {0};
     struct rk_json_value json;
     struct rk_json_fault fault;
     char *id = rk_heap_text("");

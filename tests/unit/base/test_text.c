@@ -29,7 +29,7 @@ END_TEST
 
 START_TEST(text_ends_at_the_first_nul_or_invalid_byte)
 {
-    ck_assert_uint_eq(rk_utf8_text_size((struct rk_bytes){}), 0);
+    ck_assert_uint_eq(rk_utf8_text_size((struct rk_bytes){0}), 0);
     ck_assert_uint_eq(rk_utf8_text_size(BYTES("x\xc3\xa9")), 3);
     ck_assert_uint_eq(rk_utf8_text_size(BYTES("x\0\xff")), 1);
     ck_assert_uint_eq(rk_utf8_text_size(BYTES("x\xe9y\0")), 1);
@@ -41,7 +41,7 @@ END_TEST
 
 START_TEST(only_one_whole_mark_is_skipped)
 {
-    ck_assert_uint_eq(rk_utf8_skip_mark((struct rk_bytes){}).size, 0);
+    ck_assert_uint_eq(rk_utf8_skip_mark((struct rk_bytes){0}).size, 0);
     ck_assert_uint_eq(rk_utf8_skip_mark(BYTES("\xef\xbb")).size, 2);
     ck_assert(rk_bytes_equal_text(rk_utf8_skip_mark(BYTES(RK_UTF8_MARK RK_UTF8_MARK "x")),
                                   RK_UTF8_MARK "x"));
