@@ -39,7 +39,7 @@ bool pattern_take(struct regexp_parser *parser, const char *text)
 uint32_t pattern_rune(struct regexp_parser *parser)
 {
     uint32_t size = 0;
-    const uint32_t rune = utf8_rune(parser->rest, &size);
+    const uint32_t rune = parser->rest.size > 0 ? utf8_rune(parser->rest, &size) : REGEXP_NO_RUNE;
 
     if (rune == REGEXP_NO_RUNE) {
         (void)pattern_fail(parser, "invalid UTF-8");
