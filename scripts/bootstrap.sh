@@ -36,7 +36,7 @@ command -v javac >/dev/null || generators="$generators default-jdk-headless"
 command -v mvn >/dev/null || generators="$generators maven"
 
 command -v dpkg-query >/dev/null || {
-    echo "bootstrap.sh: not Debian; docs/operations/manual-setup.md lists the packages to install" >&2
+    echo "bootstrap.sh: not Debian; docs/operations/installing.md lists the packages to install" >&2
     exit 0
 }
 # shellcheck disable=SC2086 # lists of words

@@ -17,7 +17,7 @@ tests:
           - exp_labels: {job: raftkv, instance: a, severity: critical}
             exp_annotations:
               summary: Prometheus cannot scrape a
-              runbook: docs/operations/deploying.md#exit-status
+              runbook: docs/operations/sizing-and-supervising.md#exit-status
       - {eval_time: 60m, alertname: RaftKVNodeDown}
 
   - name: RaftKVNodeStuck
@@ -198,7 +198,7 @@ tests:
           - exp_labels: {job: raftkv, instance: a, severity: warning}
             exp_annotations:
               summary: a has restarted
-              runbook: docs/operations/deploying.md#exit-status
+              runbook: docs/operations/sizing-and-supervising.md#exit-status
       - {eval_time: 60m, alertname: RaftKVRestarted}
 
   - name: RaftKVPeerUnreachable
@@ -268,7 +268,7 @@ tests:
           - exp_labels: {job: raftkv, instance: a, severity: warning}
             exp_annotations:
               summary: a has seen more than four leader changes in 15 minutes
-              runbook: docs/operations/deploying.md#election-timeout
+              runbook: docs/operations/sizing-and-supervising.md#election-timeout
       - {eval_time: 60m, alertname: RaftKVFrequentElections}
 
   - name: RaftKVDiskFillingUp
@@ -372,7 +372,7 @@ tests:
           - exp_labels: {job: raftkv, instance: b, severity: warning}
             exp_annotations:
               summary: b is overloaded, which pauses all rollouts
-              runbook: docs/operations/deploying.md#overload
+              runbook: docs/operations/sizing-and-supervising.md#overload
       - {eval_time: 20m, alertname: RaftKVOverloaded}
 
   - name: RaftKVThreadBusy

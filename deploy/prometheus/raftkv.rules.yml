@@ -9,7 +9,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Prometheus cannot scrape {{ $labels.instance }}"
-          runbook: docs/operations/deploying.md#exit-status
+          runbook: docs/operations/sizing-and-supervising.md#exit-status
 
       - alert: RaftKVNodeStuck
         expr: raftkv_alive == 0
@@ -86,7 +86,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has restarted"
-          runbook: docs/operations/deploying.md#exit-status
+          runbook: docs/operations/sizing-and-supervising.md#exit-status
 
       - alert: RaftKVPeerUnreachable
         expr: raftkv_peer_up == 0
@@ -120,7 +120,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has seen more than four leader changes in 15 minutes"
-          runbook: docs/operations/deploying.md#election-timeout
+          runbook: docs/operations/sizing-and-supervising.md#election-timeout
 
       - alert: RaftKVDiskFillingUp
         expr: predict_linear(raftkv_disk_free_bytes[30m], 4 * 3600) < raftkv_disk_soft_limit_bytes
@@ -165,7 +165,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} is overloaded, which pauses all rollouts"
-          runbook: docs/operations/deploying.md#overload
+          runbook: docs/operations/sizing-and-supervising.md#overload
 
       - alert: RaftKVThreadBusy
         expr: rate(raftkv_thread_busy_seconds_total[5m]) > 0.9

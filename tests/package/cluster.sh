@@ -117,8 +117,8 @@ every_member_stores_backups() {
 # The unit is adapted as its comment says. The program is a development node, because that serves /healthz.
 machine_for_programs_runs_an_app() {
     local commands
-    on 1 'sudo raftkv kv put config/shop.yaml "pool: 20"
-        sudo raftkv app set shop/prod --layer config/shop.yaml --steps 1,100%'
+    on 1 'sudo raftkv kv put config/shop-prod/settings.yaml "pool: 20"
+        sudo raftkv app set shop/prod --layer config/shop-prod/settings.yaml --steps 1,100%'
     commands=$(manual_commands guides/apps.md invite-app)
     on 1 "$commands"
     not on $APP 'systemctl is-active raftkvd || systemctl is-enabled raftkvd'

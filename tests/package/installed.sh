@@ -255,7 +255,7 @@ END
     sed 's/10\.0\.0\./127.0.0./g' $EXAMPLES/shop.service >shop.service
     eval "$(guide_block install-app)"
     eventually says '^Healthy: +1 of 1' raftkv app status shop/prod
-    raftkv kv put config/shop.yaml 'pool: 0'
+    raftkv kv put config/shop-prod/settings.yaml 'pool: 0'
     eventually says '^Held back: +pool' raftkv app status shop/prod
     eventually says '^Healthy: +1 of 1' raftkv app status shop/prod
     systemctl stop shop

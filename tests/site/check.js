@@ -19,7 +19,7 @@ const QUESTIONS = [
   ['How do I restore a backup?', /#restoring-a-backup/],
   ['I lost the management token', /#the-last-management-token-is-lost/],
   ['What is the maximum size of a value?', /limits.html#keys/],
-  ['Which ports must I open in the firewall?', /deploying.html#ports/],
+  ['Which ports must I open in the firewall?', /sizing-and-supervising.html#ports/],
   ['how to back up my data', /#taking-a-backup/],
   ['what happens if two servers go down', /#what-happens-when-servers-go-down/],
   ['replace a dead server', /#replacing-a-member/],

@@ -140,10 +140,10 @@ def test_nginx(shop: Shop) -> None:
 def test_gunicorn(shop: Shop) -> None:
     recipe = Recipe(shop, "gunicorn", "web", copies=2)  # each restart takes several seconds
     with recipe.traffic("/", "/slow") as responses:
-        recipe.good_change("web.yaml", "blue", "green")
+        recipe.good_change("web/settings.yaml", "blue", "green")
     same({body for _, body in responses}, {"blue", "green"})
     with recipe.traffic("/") as responses:
-        recipe.bad_change("web.yaml", "green", "gren")
+        recipe.bad_change("web/settings.yaml", "green", "gren")
     check(len({port for port, body in responses if body != "green"}) <= 1, responses)
     same(text("log").count("for version 3"), 1)
     recipe.expect_everywhere("green")
@@ -169,7 +169,7 @@ def test_redis(shop: Shop) -> None:
 
 def test_cron_job(shop: Shop) -> None:
     def statuses_with(days: str) -> list[int]:
-        cli("kv", "put", "config/cleanup.yaml", f"keep_days: {days}")
+        cli("kv", "put", "config/cleanup/settings.yaml", f"keep_days: {days}")
         return [subprocess.run(["sh", "-c", run], capture_output=True).returncode for _ in range(3)]
     define, run = commands_of("A cron job")
     subprocess.run(["sh", "-ec", define], check=True, stdout=subprocess.DEVNULL)
