@@ -154,7 +154,8 @@ class Tour:
             waiting.request("PUT", f"/v1/locks/lock?acquire={waiter}&queue=1m&token={self.token}")
             wait_for("the waiter", lambda: "Waiters" in self.send("GET", "locks?prefix=lock")[0])
             self.send("PUT", f"session/destroy/{holder}")
-            self.get("locks", "locks?unheld")
+            self.send("PUT", f"locks/pool/.slots/1-of-2?acquire={waiter}&queue=1s")
+            self.get("locks", "locks?unheld", "locks?format=grouped")
 
     def catalog(self):
         self.send("PUT", "catalog/register", {"Node": "host", "Address": "127.0.0.1", "Service": {

@@ -13,6 +13,7 @@
 #include "base/heap.h"
 #include "base/min.h"
 #include "base/net/http_status.h"
+#include "base/text/slot_key.h"
 #include "statemachine/queue.h"
 
 /* -- the locks -- */
@@ -24,6 +25,7 @@ struct lock_list {
     uint64_t now_ms; /* cluster time */
     struct rk_bytes prefix;
     bool has_unheld;
+    bool is_grouped;
     struct rk_bytes last_held; /* the last key with a holder that has been passed */
     struct omap_cut cut;       /* before the next key; just after the current one */
 
@@ -32,7 +34,38 @@ struct lock_list {
     bool is_begun;    /* its object is open */
     bool has_waiters; /* the array has begun */
     raft_index position;
+
+    /* While a semaphore's Slots array is open. */
+    struct rk_bytes group; /* its name */
+    uint32_t limit;        /* 0 before the first slot */
 };
+
+/* The meaning of a key to `raftkv lock --limit`. */
+struct slot_key {
+    struct rk_bytes name; /* of the semaphore; empty for any other key */
+    uint32_t limit;       /* 0 for the gate */
+};
+
+static struct slot_key slot_key_parse(struct rk_bytes key)
+{
+    const uint32_t folder_size = sizeof(LOCK_SLOTS_FOLDER) - 1;
+    const uint32_t tail_size = rk_min_u32(key.size, LOCK_SLOTS_SUFFIX_SIZE - 1);
+    char tail[LOCK_SLOTS_SUFFIX_SIZE] = "";
+    uint32_t number = 0;
+
+    for (uint32_t size = folder_size + 1; size <= tail_size; size++) {
+        const uint8_t *suffix = key.data + key.size - size;
+        if (memcmp(suffix, LOCK_SLOTS_FOLDER, folder_size) == 0) {
+            memcpy(tail, suffix + folder_size, size - folder_size);
+            const uint32_t limit = lock_slot_parse(tail, &number);
+            const bool is_known = strlen(tail) == size - folder_size &&
+                                  (limit > 0 || strcmp(tail, LOCK_SLOTS_GATE) == 0);
+            return (struct slot_key){
+                .name = {.data = key.data, .size = is_known ? key.size - size : 0}, .limit = limit};
+        }
+    }
+    return (struct slot_key){.limit = 0};
+}
 
 static void session_render(struct lock_list *list, const struct rk_uuid *id)
 {
@@ -49,26 +82,88 @@ static void session_render(struct lock_list *list, const struct rk_uuid *id)
     }
 }
 
-/* `lock` is NULL if the current key has no holder. */
+static void waiter_render(struct lock_list *list, const struct rk_uuid *session)
+{
+    struct rk_json *json = &list->list.json;
+
+    if (!list->has_waiters) {
+        list->has_waiters = true;
+        rk_json_member_array_begin(json, "Waiters");
+    }
+    rk_json_object_begin(json);
+    session_render(list, session);
+    rk_json_object_end(json);
+}
+
+/* Leaves the semaphore's object open. */
+static void slots_end(struct lock_list *list)
+{
+    rk_json_array_end(&list->list.json);
+    if (list->limit > 0) {
+        rk_json_member_u64(&list->list.json, "Limit", list->limit);
+    }
+    list->group.size = list->limit = 0;
+}
+
+/* Ends the current semaphore and begins the one called `name`, unless they are the same. Either may be empty. */
+static void group_switch(struct lock_list *list, struct rk_bytes name)
+{
+    struct rk_json *json = &list->list.json;
+
+    if (list->group.size > 0 && !rk_bytes_equal(list->group, name)) {
+        slots_end(list);
+        rk_json_object_end(json);
+    }
+    if (list->group.size == 0 && name.size > 0) {
+        list->group = name;
+        rk_json_object_begin(json);
+        kv_key_render(json, name);
+        rk_json_member_array_begin(json, "Slots");
+    }
+}
+
+static void holder_render(struct lock_list *list, const struct sm_held_lock *lock)
+{
+    struct rk_json *json = &list->list.json;
+
+    session_render(list, &lock->session);
+    rk_json_member_u64(json, "AcquireIndex", lock->acquire_index);
+    if (lock->is_protected) {
+        rk_json_member_bool(json, "Protected", true);
+    }
+    if (lock->acquired_wall_ms != 0) {
+        timestamp_render(json, "Since", lock->acquired_wall_ms);
+    }
+}
+
+/* `lock` is NULL if the current key has no holder. A gate has no object of its own, and continues that of its semaphore. */
 static void key_begin(struct lock_list *list, const struct sm_held_lock *lock)
 {
     struct rk_json *json = &list->list.json;
     const uint64_t delay_end_ms = sm_queue_delay_end_ms(&list->root, list->cut.key);
+    const struct slot_key slot =
+        list->is_grouped ? slot_key_parse(list->cut.key) : (struct slot_key){.limit = 0};
+    const bool is_gate = slot.name.size > 0 && slot.limit == 0;
 
-    rk_json_object_begin(json);
-    kv_key_render(json, list->cut.key);
-    if (lock != NULL) {
-        session_render(list, &lock->session);
-        rk_json_member_u64(json, "AcquireIndex", lock->acquire_index);
+    group_switch(list, slot.name);
+    if (is_gate) {
+        slots_end(list);
+    } else {
+        rk_json_object_begin(json);
+        kv_key_render(json, list->cut.key);
     }
-    if (lock != NULL && lock->is_protected) {
-        rk_json_member_bool(json, "Protected", true);
+    /* A slot of an earlier limit may still be in its lock delay. */
+    if (slot.name.size > 0 && (lock != NULL || list->limit == 0)) {
+        list->limit = slot.limit;
     }
-    if (lock != NULL && lock->acquired_wall_ms != 0) {
-        timestamp_render(json, "Since", lock->acquired_wall_ms);
+    if (lock != NULL && !is_gate) {
+        holder_render(list, lock);
     }
     if (delay_end_ms > list->now_ms) {
         rk_json_member_u64(json, "DelayMs", delay_end_ms - list->now_ms);
+    }
+    if (lock != NULL && is_gate) {
+        waiter_render(list, &lock->session);
     }
     list->is_begun = true;
 }
@@ -96,14 +191,7 @@ static void waiter_step(struct lock_list *list)
     if (!list->is_begun) {
         key_begin(list, NULL);
     }
-    if (!list->has_waiters) {
-        list->has_waiters = true;
-        rk_json_name(json, "Waiters");
-        rk_json_array_begin(json);
-    }
-    rk_json_object_begin(json);
-    session_render(list, &waiter.session);
-    rk_json_object_end(json);
+    waiter_render(list, &waiter.session);
 }
 
 /* Merges the keys that have a holder with those that have a queue or a delay. */
@@ -124,6 +212,7 @@ static bool locks_step(struct answer_list *base)
         key = list->last_held = lock.key;
     }
     if (!(is_held || has_other) || !rk_bytes_has_prefix(key, list->prefix)) {
+        group_switch(list, (struct rk_bytes){.size = 0});
         rk_json_array_end(&base->json);
         return false;
     }
@@ -145,8 +234,14 @@ static void locks_finish(struct api_call *call, const struct sm_root *root,
                          const struct node_view *node, struct http_response *response,
                          bool *ret_streams)
 {
-    struct lock_list *list = rk_heap_zalloc(1, sizeof(*list));
+    const char *format = call->parameters.format;
 
+    if (format != NULL && strcmp(format, "grouped") != 0) {
+        answer_text(response, HTTP_STATUS_BAD_REQUEST, "Invalid format: use grouped, or omit it");
+        return;
+    }
+    struct lock_list *list = rk_heap_zalloc(1, sizeof(*list));
+    list->is_grouped = format != NULL;
     list->list.step = locks_step;
     list->list.free = locks_free;
     list->root = *root;
@@ -294,7 +389,7 @@ const struct api_route inventory_routes[] = {
     {.method = HTTP_GET,
      .path = "/v1/locks",
      .needs = NEEDS_FOR_EACH(KEY),
-     .parameters = PARAMETERS_INVENTORY | PARAMETER(prefix) | PARAMETER(unheld),
+     .parameters = PARAMETERS_INVENTORY | PARAMETER(prefix) | PARAMETER(unheld) | PARAMETER(format),
      .finish_read = locks_finish},
     {.method = HTTP_GET,
      .path = "/v1/health/instances",

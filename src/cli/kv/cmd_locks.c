@@ -2,11 +2,11 @@
 #include <string.h>
 
 #include "base/text/slice.h"
+#include "base/text/slot_key.h"
 #include "cli/call.h"
-#include "cli/kv/lock_slots.h"
 #include "cli/output.h"
 
-/* `party` is the lock itself or one of its waiters. */
+/* `party` is the lock itself, or one of its slots or waiters. */
 static void line_append(struct rk_buf *buf, const json_t *lock, const char *state,
                         const json_t *party)
 {
@@ -17,19 +17,20 @@ static void line_append(struct rk_buf *buf, const json_t *lock, const char *stat
     reply_append_cell(buf, party, "SessionName", '\n');
 }
 
-static void lock_append(struct rk_buf *buf, const json_t *lock)
+/* `entry` is the lock itself or one of its slots. */
+static void entry_append(struct rk_buf *buf, const json_t *lock, const json_t *entry)
 {
-    const json_t *waiters = json_object_get(lock, "Waiters");
-    const uint64_t delay_ms = (uint64_t)json_integer_value(json_object_get(lock, "DelayMs"));
-    /* The holder of a gate still waits for a slot. */
+    const json_t *waiters = json_object_get(entry, "Waiters");
+    const uint64_t delay_ms = (uint64_t)json_integer_value(json_object_get(entry, "DelayMs"));
+    /* A member of 0.9.0 does not group, and lists the first waiter as the holder of the gate. */
     const bool is_gate =
-        text_ends_with(reply_bytes(lock, "Key"), LOCK_SLOTS_FOLDER LOCK_SLOTS_GATE);
+        text_ends_with(reply_bytes(entry, "Key"), LOCK_SLOTS_FOLDER LOCK_SLOTS_GATE);
     size_t position = 0;
     char delay[OUTPUT_DURATION_SIZE];
     char state[OUTPUT_DURATION_SIZE + 16];
 
-    if (*reply_text(lock, "Session") != '\0') {
-        line_append(buf, lock, is_gate ? "waiter 1" : "held", lock);
+    if (*reply_text(entry, "Session") != '\0') {
+        line_append(buf, lock, is_gate ? "waiter 1" : "held", entry);
         position += is_gate;
     }
     if (delay_ms > 0) {
@@ -43,6 +44,16 @@ static void lock_append(struct rk_buf *buf, const json_t *lock)
     }
 }
 
+static void lock_append(struct rk_buf *buf, const json_t *lock)
+{
+    const json_t *slots = json_object_get(lock, "Slots");
+
+    for (size_t i = 0; i < json_array_size(slots); i++) {
+        entry_append(buf, lock, json_array_get(slots, i));
+    }
+    entry_append(buf, lock, lock);
+}
+
 enum cli_exit cmd_locks(struct cli *cli, const struct args *args)
 {
     const char *given = args->words_count > 1 ? args->words[1] : "";
@@ -51,6 +62,7 @@ enum cli_exit cmd_locks(struct cli *cli, const struct args *args)
 
     url_query(&call.url, "unheld");
     url_parameter(&call.url, "prefix", *prefix != '\0' ? prefix : NULL);
+    url_parameter(&call.url, "format", cli->json ? NULL : "grouped");
     const json_t *locks = call_fetch(&call);
     if (locks == NULL) {
         return call_end(&call, CLI_REFUSED);

@@ -20,20 +20,6 @@ void lock_slots_init(struct lock_slots *slots, struct lock *lock, uint32_t limit
     lock->value = NULL;
 }
 
-uint32_t lock_slot_parse(const char *text, uint32_t *ret_number)
-{
-    unsigned number = 0;
-    unsigned limit = 0;
-    int size = 0;
-
-    if (sscanf(text, "%4u-of-%4u%n", &number, &limit, &size) != 2 || text[size] != '\0' ||
-        number == 0 || number > limit || limit > LOCK_SLOTS_MAX) {
-        return 0;
-    }
-    *ret_number = number;
-    return limit;
-}
-
 static void slot_choose(struct lock_slots *slots, struct lock *lock, uint32_t number)
 {
     (void)snprintf(slots->slot, sizeof(slots->slot), "%s" LOCK_SLOTS_FOLDER "%u-of-%u", lock->name,

@@ -9,12 +9,8 @@
 #define RK_CLI_KV_LOCK_SLOTS_H
 
 #include "base/limits.h"
+#include "base/text/slot_key.h"
 #include "cli/kv/lock_queue.h"
-
-#define LOCK_SLOTS_FOLDER "/.slots/"
-#define LOCK_SLOTS_GATE   "next"
-
-enum { LOCK_SLOTS_MAX = 1000, LOCK_SLOTS_SUFFIX_SIZE = sizeof(LOCK_SLOTS_FOLDER "1000-of-1000") };
 
 struct lock_slots {
     uint32_t limit;
@@ -33,8 +29,5 @@ void lock_slots_init(struct lock_slots *slots, struct lock *lock, uint32_t limit
 /* Like lock_queue_take(). After LOCK_YES, lock->key is the slot. Returns LOCK_REFUSED if it sets slots->other_limit. */
 enum lock_answer lock_slots_take(struct lock_slots *slots, struct lock_queue *queue,
                                  struct lock *lock, uint64_t until_ms);
-
-/* Parses a slot's name, such as "1-of-2", and returns the limit. Returns 0 for any other text. */
-uint32_t lock_slot_parse(const char *text, uint32_t *ret_number);
 
 #endif

@@ -26,6 +26,8 @@ expect_exit 75 "2 of the 2 slots of pool" lock pool --limit 2 --wait 100ms -- tr
 expect_exit 1 "pool is in use with --limit 2" lock pool --limit 3 -- true
 expect_exit 1 "pool is in use with --limit 2" lock pool -- true
 job_has_started c && fail "a third job runs"
+listed=$(raftkv locks pool | cut -f 1,2 | tr '\t\n' ' ,')
+[ "$listed" = "KEY STATE,pool held,pool held,pool waiter 1," ] || fail "the semaphore is listed as $listed"
 job_end b
 job_await c
 # A slot whose session was destroyed is free again after the lock delay.

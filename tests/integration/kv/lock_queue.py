@@ -351,6 +351,37 @@ def test_proxy_that_cannot_wait_is_refused():
         check(b"0.9.0 or later" in response.body, response.body)
 
 
+def test_the_listing_groups_semaphores_only_on_request():
+    def outline(lock):
+        return (lock["Key"], lock.get("Limit"), lock.get("Session"), "DelayMs" in lock,
+                [outline(slot) for slot in lock.get("Slots", [])],
+                [waiter["Session"] for waiter in lock.get("Waiters", [])])
+
+    def plain(key, owner, is_delayed=False):
+        return (key, None, owner, is_delayed, [], [])
+
+    with started() as cluster, contextlib.closing(http.client.HTTPConnection(cluster.nodes[0].client)) as wait:
+        node = cluster.nodes[0]
+        own, second, ended = session(node), session(node), session(node, LockDelay="60s")
+        keys = ["a", "a/.slots/1-of-2", "a/.slots/next", "b/.slots/1-of-2", "c/.slots/3-of-2",
+                "d/.slots/next", "e/.slots/1000-of-1000"]
+        for key, owner in [(key, own) for key in keys] + [("a/.slots/3-of-3", ended)]:
+            same(node.request("PUT", f"/v1/kv/{key}?acquire={owner}").body.strip(), b"true")
+        node.request("PUT", f"/v1/session/destroy/{ended}")
+        wait.request("PUT", f"/v1/locks/a/.slots/next?acquire={second}&queue=5m")
+        wait_for("the waiter", lambda: waiters(node, "a/.slots/next"))
+        same([lock["Key"] for lock in node.json("/v1/locks")], keys)
+        same([outline(lock) for lock in node.json("/v1/locks?unheld&format=grouped")], [
+            plain("a", own),
+            ("a", 2, None, False, [plain(keys[1], own), plain("a/.slots/3-of-3", None, True)], [own, second]),
+            ("b", 2, None, False, [plain(keys[3], own)], []),
+            plain(keys[4], own),
+            ("d", None, None, False, [], [own]),
+            ("e", 1000, None, False, [plain(keys[6], own)], [])])
+        same([lock["Key"] for lock in node.json("/v1/locks?format=grouped&prefix=b")], ["b"])
+        same(node.request("GET", "/v1/locks?format=group").status, 400)
+
+
 def test_bad_requests_fail_at_once():
     with started() as cluster:
         node = cluster.nodes[0]

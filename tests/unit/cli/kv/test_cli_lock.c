@@ -82,9 +82,10 @@ START_TEST(locks_lists_holders_delays_and_waiters_under_the_prefix)
                                "b/2\tdelay 1s\t-\t-\t-\n"
                                "b/3/.slots/next\twaiter 1\t-\ts4\t-\n"
                                "b/3/.slots/next\twaiter 2\t-\ts5\t-\n");
-    ck_assert_begins(http_stub_request(node), "GET /v1/locks?unheld&prefix=b/ ");
+    ck_assert_begins(http_stub_request(node), "GET /v1/locks?unheld&prefix=b/&format=grouped ");
     ck_assert_int_eq(RUN("locks", "b/", "--json"), CLI_DONE);
     ck_assert_begins(out_text, "[{\"Key\":\"b/1\",\"Session\":\"s1\",");
+    ck_assert_begins(http_stub_request(node), "GET /v1/locks?unheld&prefix=b/ ");
     http_stub_stop(node);
 }
 END_TEST
