@@ -75,12 +75,15 @@ export function nodeProblems(node) {
 export const isMaintenance = (check) => /^_(service|node)_maintenance(:|$)/.test(check.CheckID);
 
 /**
- * Ignores serfHealth, because members are shown separately, and maintenance and the restarts of canaries, which are intentional.
- * @param {Check[]} critical @param {App[]} apps
+ * Ignores serfHealth, because members are shown separately, and whatever is in maintenance or restarts as a canary.
+ * @param {Check[]} critical @param {Instance[]} instances @param {App[]} apps
  */
-export function checkProblems(critical, apps) {
+export function checkProblems(critical, instances, apps) {
+  const ownerOf = (/** @type {Check} */ { Node, ServiceID }) => `${Node}\n${ServiceID}`;
+  const drained = new Set([...critical.filter(isMaintenance).map(ownerOf),
+    ...instances.filter(({ Checks }) => Checks.some(isMaintenance)).map(({ Node, Service }) => `${Node.Node}\n${Service.ID}`)]);
   const restarting = new Set(apps.filter(({ Counts }) => Counts.Restarting === Counts.Critical).map(({ Service }) => Service));
-  const failing = critical.filter((check) => check.CheckID !== 'serfHealth' && !isMaintenance(check) && !restarting.has(check.ServiceName));
+  const failing = critical.filter((check) => check.CheckID !== 'serfHealth' && !drained.has(ownerOf(check)) && !restarting.has(check.ServiceName));
   return problem(failing.length, 'warn',
     `${count(failing.length, 'health check is', 'health checks are')} failing.`, '#services');
 }

@@ -1,5 +1,4 @@
 // The table of service instances, used for one service and for one node.
-import { readJson } from './api.js';
 import { healthLabel, rankOf, STATES } from './catalog.js';
 import { copy } from './dialog.js';
 import { button, div, h, span, tags } from './dom.js';
@@ -10,41 +9,6 @@ import { Table } from './table.js';
 import { linkTo } from './url.js';
 
 const COLUMNS = ['Instance', 'Health', 'Address', 'Node', 'Tags', 'Actions', 'Output'];
-
-// With more changed parts, the URL would grow long and save little.
-const PARTS_MAX = 256;
-
-/** The last result. The digests cover what the token sees, so it stays usable after a change of the token. */
-let known = /** @type {InstanceParts} */ ({ Instances: [], Digests: [] });
-
-/** @param {string} parts @returns {Promise<InstanceParts>} */
-const readParts = (parts) => readJson(`health/instances?parts=${parts}`);
-
-/** @param {InstanceParts} old @returns {Promise<InstanceParts>} */
-async function readChanges(old) {
-  const { Digests } = await readParts('none');
-  const changed = new Set([...Digests.keys()].filter((part) => Digests[part] !== old.Digests[part]));
-  if (changed.size === 0) {
-    return old;
-  }
-  if (changed.size > PARTS_MAX) {
-    return readParts('all');
-  }
-  // The parts may have changed again, so their digests must come from the same response as their instances.
-  const fresh = await readParts([...changed].join());
-  return { Instances: [...old.Instances.filter(({ Part }) => !changed.has(Part)), ...fresh.Instances],
-    Digests: old.Digests.map((digest, part) => (changed.has(part) ? fresh.Digests[part] : digest)) };
-}
-
-/** @param {string} a @param {string} b */
-const compare = (a, b) => (a < b ? -1 : Number(a > b));
-
-/** Returns all instances, failing ones first. */
-export async function readInstances() {
-  known = await (known.Instances.length > 0 ? readChanges(known) : readParts('all'));
-  return [...known.Instances].sort((a, b) => rankOf(a) - rankOf(b) || compare(a.Service.Service, b.Service.Service) ||
-    compare(a.Node.Node, b.Node.Node) || compare(a.Service.ID, b.Service.ID));
-}
 
 /** @param {string} host @param {number} port */
 export const hostPort = (host, port) => (port ? `${host.includes(':') ? `[${host}]` : host}:${port}` : host);
@@ -78,8 +42,7 @@ export function checkOutput(checks, since) {
 
 /** @param {Instance} instance */
 function actionsOf(instance) {
-  const check = instance.Checks.find(isMaintenance);
-  return div('actions', check ? button('End maintenance', () => endMaintenance(instance, check), 'quiet')
+  return div('actions', instance.Checks.some(isMaintenance) ? button('End maintenance', () => endMaintenance(instance), 'quiet')
     : button('Maintenance', () => startMaintenance(instance), 'quiet'),
   button('Remove', () => remove(instance), 'quiet'));
 }

@@ -1,10 +1,10 @@
 // The Nodes section: one row per catalog node, or the selected node with its instances.
 import { noneText, partialPaths, readJson } from './api.js';
-import { CatalogPoller, countStates, healthCounts, healthLabel, rankOf, STATES } from './catalog.js';
+import { CatalogPoller, countStates, healthCounts, healthLabel, rankOf, readInstances, STATES } from './catalog.js';
 import { button, div, fill, h, heading, span, tags } from './dom.js';
 import { count, matches, number, visible } from './format.js';
 import { isMaintenance } from './health.js';
-import { copyButton, checkOutput, findInstances, instanceTable, metaLabels, readInstances } from './instances.js';
+import { copyButton, checkOutput, findInstances, instanceTable, metaLabels } from './instances.js';
 import { endNodeMaintenance, removeNode, startNodeMaintenance } from './service_actions.js';
 import { groupBy, Table } from './table.js';
 import { linkTo, parameter, searchBox } from './url.js';

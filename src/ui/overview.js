@@ -3,12 +3,11 @@
 import { deadline, isDenied, noneText, partialPaths, readJson, request } from './api.js';
 import { readApps } from './app_data.js';
 import { appTable, urgentFirst } from './apps.js';
-import { CatalogPoller, URGENT_MS_PER_ITEM } from './catalog.js';
+import { CatalogPoller, readInstances, URGENT_MS_PER_ITEM } from './catalog.js';
 import { Causes } from './causes.js';
 import { div, fill, h, heading, notice, span, state } from './dom.js';
 import { count, number, visible } from './format.js';
 import { checkProblems, healthOf, lagOf, LEADER_TIMEOUT_MS, nodeProblems, readFindings, worstFirst } from './health.js';
-import { readInstances } from './instances.js';
 import { listFolder, pathOf } from './kv.js';
 import { appProblems, serviceProblems } from './problems.js';
 import { Table } from './table.js';
@@ -125,7 +124,7 @@ export class Overview {
     const [critical, apps] = await Promise.all([readJson('health/state/critical'), readApps()]);
     const instances = critical.length > 0 ? await readInstances() : [];
     this.apps = apps;
-    this.catalogProblems = [...appProblems(await this.causes.load(apps)), ...serviceProblems(instances, apps), ...checkProblems(critical, apps)];
+    this.catalogProblems = [...appProblems(await this.causes.load(apps)), ...serviceProblems(instances, apps), ...checkProblems(critical, instances, apps)];
     return apps.length + instances.length;
   }
 }

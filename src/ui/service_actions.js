@@ -1,8 +1,10 @@
 // Maintenance mode and deregistration of instances and catalog nodes.
 import { write } from './api.js';
-import { ask, report } from './dialog.js';
+import { readInstances } from './catalog.js';
+import { ask, explain, openDialog, report, toast } from './dialog.js';
 import { h } from './dom.js';
-import { visible } from './format.js';
+import { count, visible } from './format.js';
+import { isMaintenance } from './health.js';
 
 /** @param {Instance} instance */
 const nameOf = ({ Node, Service }) => visible(`${Service.ID} on ${Node.Node}`);
@@ -25,17 +27,49 @@ export async function startMaintenance(instance) {
 }
 
 /**
- * Asks for confirmation if the maintenance covers a whole node or service.
- * @param {Instance} instance @param {Check} check
+ * The kinds of maintenance that apply to an instance. Each ends with its own request.
+ * @param {Instance} instance
  */
-export async function endMaintenance(instance, check) {
+function drainsOf(instance) {
   const [node, service] = [instance.Node.Node, instance.Service.Service];
   const wider = new Map([
-    ['_node_maintenance', { scope: `on ${node}`, path: `${nodePathOf(node)}&` }],
-    ['_service_maintenance', { scope: `of ${service}`, path: `catalog/maintenance/${encodeURIComponent(service)}?` }],
-  ]).get(check.CheckID);
-  if (!wider || await ask('End maintenance?', `Maintenance ends for all instances ${visible(wider.scope)}.`, 'End')) {
-    report(write('PUT', `${wider ? wider.path : `${pathOf(instance)}&`}enable=false`), 'Maintenance ended');
+    ['_node_maintenance', { scope: `all instances on ${visible(node)}`, path: `${nodePathOf(node)}&`, isWide: true }],
+    ['_service_maintenance', { scope: `all instances of ${visible(service)}`, path: `catalog/maintenance/${encodeURIComponent(service)}?`, isWide: true }],
+  ]);
+  return instance.Checks.filter(isMaintenance).map(({ CheckID }) =>
+    wider.get(CheckID) || { scope: 'this instance', path: `${pathOf(instance)}&`, isWide: false });
+}
+
+/**
+ * Ends maintenance, and reports what is left of it. The row may be out of date, so the instances are read again.
+ * @param {string[]} paths @param {(drained: Instance[]) => string} restOf
+ */
+async function endDrains(paths, restOf) {
+  try {
+    for (const path of paths) {
+      await write('PUT', `${path}enable=false`);
+    }
+    const rest = restOf((await readInstances()).filter(({ Checks }) => Checks.some(isMaintenance)));
+    toast(rest || 'Maintenance ended', rest ? 'warn' : 'good');
+  } catch (error) {
+    toast(explain(error), 'bad');
+  }
+}
+
+/**
+ * Asks for confirmation if a maintenance covers a whole node or service.
+ * @param {Instance} instance
+ */
+export async function endMaintenance(instance) {
+  const drains = drainsOf(instance);
+  const boxes = drains.map(() => h('input', { type: 'checkbox', checked: true }));
+  if (!drains.some(({ isWide }) => isWide) || await openDialog({ title: 'End maintenance?', verb: 'End', isDanger: true },
+    h('p', {}, `${nameOf(instance)} stays in maintenance while any of these remains.`),
+    ...drains.map(({ scope }, at) => h('label', {}, boxes[at], ` End it for ${scope}`)))) {
+    endDrains(drains.filter((_, at) => boxes[at].checked).map(({ path }) => path), (drained) => {
+      const now = drained.find((one) => pathOf(one) === pathOf(instance));
+      return now ? `${nameOf(now)} is still in maintenance, which remains for ${drainsOf(now).map(({ scope }) => scope).join(' and for ')}.` : '';
+    });
   }
 }
 
@@ -58,7 +92,10 @@ export async function startNodeMaintenance(node) {
 }
 
 /** @param {string} node */
-export const endNodeMaintenance = (node) => report(write('PUT', `${nodePathOf(node)}&enable=false`), 'Maintenance ended');
+export const endNodeMaintenance = (node) => endDrains([`${nodePathOf(node)}&`], (drained) => {
+  const { length } = drained.filter(({ Node }) => Node.Node === node);
+  return length > 0 ? `The maintenance of ${visible(node)} has ended, but ${count(length, 'instance on it is', 'instances on it are')} still in maintenance.` : '';
+});
 
 /** @param {string} node */
 export async function removeNode(node) {

@@ -1,9 +1,9 @@
 // The Services section: one row per service, or the instances of the selected service.
 import { noneText } from './api.js';
-import { CatalogPoller, countStates, healthCounts } from './catalog.js';
+import { CatalogPoller, countStates, healthCounts, readInstances } from './catalog.js';
 import { div, fill, h, heading, span, tags } from './dom.js';
 import { count, number, visible } from './format.js';
-import { findInstances, instanceTable, readInstances } from './instances.js';
+import { findInstances, instanceTable } from './instances.js';
 import { groupBy, Table } from './table.js';
 import { linkTo, parameter, searchBox } from './url.js';
 

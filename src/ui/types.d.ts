@@ -16,7 +16,7 @@ interface Member {
 }
 
 interface CatalogNode { ID: string; Node: string; Address: string; Meta: Record<string, string> | null }
-interface Check { Node: string; CheckID: string; ServiceName: string; Name: string; Status: string; Output: string; Notes: string }
+interface Check { Node: string; CheckID: string; ServiceID: string; ServiceName: string; Name: string; Status: string; Output: string; Notes: string }
 
 interface Instance {
   Node: { Node: string; Address: string };
@@ -30,13 +30,14 @@ interface Instance {
 interface InstanceParts { Instances: (Instance & { Part: number })[]; Digests: number[] }
 
 /** `Flags` is text here: a JavaScript number does not hold 64 bits. */
-interface Entry { Value: string | null; Flags: string; ModifyIndex: number; Session?: string; TTL?: string }
+interface Entry { Value: string | null; Flags: string; ModifyIndex: number; LockIndex: number; Session?: string; TTL?: string }
 interface Listed extends Entry { Key: string; KeyBytes?: string; Value: string }
 /** A key that differs between two folders. `Key` is in the target. With an obstacle, it cannot be selected. */
 interface Difference { name: string; sourceKey: string; Key: string; Action: string; source: Listed | null; target: Listed | null; obstacle: string }
 interface Session { ID: string; Name: string; Node: string; TTL: string; Behavior: string; CreateIndex: number }
 interface Claimant { Session: string; SessionName?: string }
-interface ListedLock extends Partial<Claimant> { Key: string; AcquireIndex?: number; Since?: string; Protected?: boolean; Waiters?: Claimant[]; DelayMs?: number }
+interface ListedLock extends Partial<Claimant> { Key: string; AcquireIndex?: number; Since?: string; Protected?: boolean; Waiters?: Claimant[]; DelayMs?: number;
+  Limit?: number; Slots?: ListedLock[] }
 
 interface Attribution { Time: string | null; Author: { AccessorID: string; Description: string; Address: string } | null; Message: string }
 
@@ -136,4 +137,6 @@ interface View {
   /** Called when the section opens and whenever its URL parameters change. */
   navigate?(): void;
   hasUnsaved?(): boolean;
+  /** Hands an unsaved edit to the view that is about to replace this one. */
+  keepEdit?(): void;
 }

@@ -1,5 +1,6 @@
 'use strict';
 const assert = require('assert');
+const { startCluster } = require('./cluster');
 const { until } = require('./wait');
 
 const copied = (page, text) => until(`${text} is copied`, async () => await page.evaluate('clipboard.readText()') === text);
@@ -46,6 +47,53 @@ exports['the maintenance of a whole service ends after a question'] = async ({ p
   await page.click('button', 'End maintenance');
   await page.click('dialog button', 'End');
   await page.sees('td', 'Passing');
+};
+
+exports['a drained instance counts as in maintenance, whatever its check says'] = async ({ page }) => {
+  const [node] = await startCluster(1);
+  for (const status of ['warning', 'critical']) {
+    await node.register('far', { Service: 'drained', ID: status }, status);
+  }
+  await page.open(node, 'services?service=drained');
+  for (const label of ['Failing', 'Warning']) {
+    await page.sees('tbody tr:first-child .state', label);
+    await page.click('button', 'Maintenance');
+    await page.press('Enter');
+    await page.misses('.state', label);
+  }
+  await page.open(node, 'services?q=maintenance');
+  await page.sees('.services .counts', '2 maintenance');
+  await page.open(node, 'nodes?q=far');
+  await page.sees('.nodes .counts', '2 maintenance');
+  await page.open(node, 'overview');
+  await page.sees('.members td');
+  assert.doesNotMatch((await page.texts('.problems .notice:not(.good)')).join(), /failing|drained/);
+  await node.kill();
+};
+
+exports['maintenance of both a node and its instance ends, or the page says what remains'] = async ({ page, node }) => {
+  const drainNode = () => node.put('agent/maintenance?node=twice&enable=true');
+  await node.register('twice', { Service: 'both', ID: 'both' });
+  await node.put('agent/service/maintenance/both?node=twice&enable=true');
+  await drainNode();
+  await page.open(node, 'nodes?node=twice');
+  await page.click('.nodes button', 'End maintenance');
+  await page.sees('#toast .warn', '1 instance on it is still in maintenance');
+  await drainNode();
+  await page.sees('.nodes button', 'End maintenance');
+  await page.click('.instances button', 'End maintenance');
+  await page.click('dialog label', 'this instance');
+  await page.isAccessible();
+  await page.screenshot('end-maintenance');
+  await page.click('dialog button', 'End');
+  await page.sees('#toast .warn', 'remains for this instance.');
+  await drainNode();
+  await page.sees('.nodes button', 'End maintenance');
+  await page.click('.instances button', 'End maintenance');
+  await page.click('dialog button', 'End');
+  await page.sees('#toast .good', 'Maintenance ended');
+  assert.strictEqual((await node.get('health/service/both?passing')).length, 1);
+  await node.put('catalog/deregister', { Node: 'twice' });
 };
 
 exports['a service row counts its instances, and Back returns to the search'] = async ({ page, node }) => {
