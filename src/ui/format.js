@@ -36,10 +36,11 @@ export function duration(ms) {
 }
 
 /**
- * Drops the zero units from the durations in a text: "1h0m0s" becomes "1h".
+ * Shortens the durations in a text: "1h0m0s" becomes "1h", and "15000ms" becomes "15s".
  * @param {string} text
  */
-export const shortDurations = (text) => text.replace(/(\dm)0s/g, '$1').replace(/(\dh)0m\b/g, '$1');
+export const shortDurations = (text) => text.replace(/\b(\d{4,})ms/g, (_, ms) => `${ms / 1000}s`)
+  .replace(/(\dm)0s/g, '$1').replace(/(\dh)0m\b/g, '$1');
 
 /**
  * Escapes characters that could make one name look like another.

@@ -2,46 +2,77 @@
 import { noneText, readJson, write } from './api.js';
 import { ask, report } from './dialog.js';
 import { button, div, fill, h, heading, span, state } from './dom.js';
-import { count, dateTime, duration, matches, number, visible } from './format.js';
+import { count, dateTime, duration, matches, number, shortDurations, visible } from './format.js';
 import { Table } from './table.js';
-import { keyLink, searchBox } from './url.js';
+import { folderLink, keyLink, searchBox } from './url.js';
 
 // Any write may have moved a lock; long lists are read again less often.
 const REREAD_MS_PER_ROW = 2;
-const WAITERS_SHOWN_MAX = 10;
+const SHOWN_MAX = 10; // of the holders, and of the waiters
 
-/** @typedef {ListedLock & {node: string}} LockRow */
 /** @typedef {Session & {held: number}} SessionRow */
+/** @typedef {ListedLock & {holder?: SessionRow}} Slot a key. The token may be unable to see its holder. */
+/** @typedef {ListedLock & {slots: Slot[]}} LockRow */
+
+/** @param {SessionRow} session */
+const fateOf = ({ Name, ID, held, Behavior }) => `${visible(Name || ID)} holds ${count(held, 'lock')}. ` +
+  `${Behavior === 'delete' ? 'Its locked keys are deleted' : 'Its locks are released'}, even if its client is still running.`;
 
 /** @param {SessionRow} session */
 async function end(session) {
-  const fate = session.Behavior === 'delete' ? 'Its locked keys are deleted' : 'Its locks are released';
-  const text = `${visible(session.Name || session.ID)} holds ${count(session.held, 'lock')}. ` +
-    `${fate}, even if its client is still running.`;
-  if (await ask('End this session?', text, 'End session')) {
+  if (await ask('End this session?', fateOf(session), 'End session')) {
     report(write('PUT', `session/destroy/${session.ID}`), 'Session ended');
+  }
+}
+
+/**
+ * Unlike a delete of the key, the end of the session starts the lock delay for every kind of lock.
+ * @param {string} name @param {Slot} slot
+ */
+async function free(name, { Session, holder }) {
+  const text = `This ends the holder's session. ${holder ? fateOf(holder) : 'It loses all its locks, even if its client is still running.'}`;
+  if (await ask(`Free ${visible(name)}?`, text, 'Free')) {
+    report(write('PUT', `session/destroy/${Session}`), 'Session ended');
   }
 }
 
 /** @param {Partial<Claimant>} claimant */
 const nameOf = ({ Session = '', SessionName = '' }) => span('', visible(SessionName), ' ', span('mono muted', Session.slice(0, 8)));
 
+/** @param {ListedLock} lock */
+const delayOf = ({ DelayMs }) => (DelayMs ? div('', state('warn', `Lock delay, ${duration(DelayMs + 999)} left`)) : null);
+
+/** @param {unknown[]} all */
+const moreOf = ({ length }) => length > SHOWN_MAX && span('muted', `and ${number(length - SHOWN_MAX)} more`);
+
+/** @param {string} name @param {Slot} slot */
+function holderView(name, slot) {
+  const facts = [slot.holder && `on ${visible(slot.holder.Node)}`, slot.Since && `since ${dateTime(slot.Since)}`];
+  return div('holder', div('', nameOf(slot), div('muted', facts.filter(Boolean).join(', '))), button('Free lock', () => free(name, slot)));
+}
+
+/**
+ * A key and a semaphore can have the same name.
+ * @param {LockRow} lock
+ */
+const idOf = ({ Key, slots }) => `${Key}\n${slots.length > 0 && slots[0].Key}`;
+
 /** @param {LockRow} lock */
 function lockCells(lock) {
-  const { Key, Session, Since, DelayMs, Waiters = [] } = lock;
-  const more = Waiters.length - WAITERS_SHOWN_MAX;
-  return [h('a', { class: 'mono', href: keyLink(Key) }, visible(Key)),
-    div('', Session && div('', nameOf(lock)),
-      DelayMs ? state('warn', `Lock delay, ${duration(DelayMs + 999)} left`) : !Session && span('muted', 'Nobody')),
-    visible(lock.node), Since && dateTime(Since),
-    Waiters.length > 0 && div('', h('ol', {}, ...Waiters.slice(0, WAITERS_SHOWN_MAX).map((one) => h('li', {}, nameOf(one)))),
-      more > 0 && span('muted', `and ${number(more)} more`))];
+  const { Key, Limit, Slots, slots, Waiters = [] } = lock;
+  const held = slots.filter(({ Session }) => Session);
+  const delays = [lock, ...Slots || []].map(delayOf).filter(Boolean);
+  return [div('', h('a', { class: 'mono', href: Slots ? folderLink(`${Key}/.slots/`) : keyLink(Key) }, visible(Key)),
+    Limit ? div('muted', `${held.length} of ${count(Limit, 'slot')} held`) : null),
+  div('', ...held.slice(0, SHOWN_MAX).map((slot) => holderView(Key, slot)), moreOf(held), ...delays.slice(0, SHOWN_MAX),
+    held.length + delays.length === 0 && span('muted', 'Nobody')),
+  Waiters.length > 0 && div('', h('ol', {}, ...Waiters.slice(0, SHOWN_MAX).map((one) => h('li', {}, nameOf(one)))), moreOf(Waiters))];
 }
 
 /** @param {SessionRow} session */
 function sessionCells(session) {
   return [h('strong', {}, visible(session.Name) || 'Unnamed'), span('mono', session.ID), visible(session.Node),
-    session.TTL || 'none', number(session.held), div('actions', button('End session', () => end(session), 'quiet'))];
+    shortDurations(session.TTL) || 'none', number(session.held), div('actions', button('End session', () => end(session), 'quiet'))];
 }
 
 export class Locks {
@@ -57,7 +88,7 @@ export class Locks {
     this.summary = span('muted');
     this.search = searchBox('Find by key, session or node', () => this.show());
     /** @type {Table<LockRow>} */
-    this.lockTable = new Table('locks', ['Key', 'Held by', 'Node', 'Since', 'Waiting'], ({ Key }) => Key, lockCells);
+    this.lockTable = new Table('locks', ['Lock', 'Held by', 'Waiting'], idOf, lockCells);
     this.sessionTable = new Table('sessions', ['Session', 'ID', 'Node', 'TTL', 'Locks', 'Actions'],
       (session) => session.ID, sessionCells);
     this.element = div('', heading('Locks and sessions', this.summary, this.search),
@@ -78,8 +109,8 @@ export class Locks {
       return;
     }
     if (this.isOutdated) {
-      this.take(...await Promise.all([readJson('locks?unheld'), readJson('session/list')]));
-      this.isOutdated = this.locks.some((lock) => lock.DelayMs); // it runs out without a write
+      this.take(...await Promise.all([readJson('locks?unheld&format=grouped'), readJson('session/list')]));
+      this.isOutdated = this.locks.some((lock) => [lock, ...lock.slots].some(({ DelayMs }) => DelayMs)); // it runs out without a write
       this.rereadAt = Date.now() + (this.locks.length + this.sessions.length) * REREAD_MS_PER_ROW;
       this.show();
     }
@@ -89,19 +120,22 @@ export class Locks {
   /** @param {ListedLock[]} locks @param {Session[]} sessions */
   take(locks, sessions) {
     const holders = new Map(sessions.map((session) => [session.ID, { ...session, held: 0 }]));
-    this.locks = locks.map((lock) => {
-      const holder = holders.get(lock.Session || '') || { Node: '', held: 0 };
-      holder.held++;
-      return { ...lock, node: holder.Node };
-    });
+    this.locks = locks.map((lock) => ({ ...lock, slots: (lock.Slots || [lock]).map((slot) => {
+      const holder = holders.get(slot.Session || '');
+      if (holder) {
+        holder.held++;
+      }
+      return { ...slot, holder };
+    }) }));
     this.sessions = [...holders.values()].sort((a, b) => a.CreateIndex - b.CreateIndex);
   }
 
   show() {
     const query = this.search.value;
     const claimants = (/** @type {LockRow} */ lock) =>
-      [lock, ...lock.Waiters || []].flatMap(({ Session = '', SessionName = '' }) => [Session, SessionName]);
-    const locks = this.locks.filter((lock) => matches(query, [lock.Key, lock.node, ...claimants(lock)]));
+      [...lock.slots, ...lock.Waiters || []].flatMap(({ Session = '', SessionName = '' }) => [Session, SessionName]);
+    const locks = this.locks.filter((lock) => matches(query,
+      [lock.Key, ...lock.slots.map(({ holder }) => (holder ? holder.Node : '')), ...claimants(lock)]));
     const related = new Set(locks.flatMap(claimants));
     const sessions = this.sessions.filter(({ ID, Name, Node }) => related.has(ID) || matches(query, [ID, Name, Node]));
     fill(this.summary, `${count(locks.length, 'lock')}, ${count(sessions.length, 'session')}`);

@@ -1,5 +1,6 @@
 'use strict';
 const assert = require('assert');
+const children = require('./children');
 const { until } = require('./wait');
 
 exports['a lock shows its holder, whose session ends only after a yes'] = async ({ page, node }) => {
@@ -29,13 +30,35 @@ exports['a lock shows its time, its waiters in order and its delay'] = async ({ 
   await page.open(node, 'locks?q=alpha');
   await page.sees('.locks tr:only-child', 'first');
   assert.deepStrictEqual((await page.texts('.locks li')).map((text) => text.split(' ')[0]), ['zeta', 'alpha']);
-  await page.sees('.locks td[data-label=Since]', new Date(Since).toTimeString().slice(0, 8));
+  await page.sees('.locks .holder', new Date(Since).toTimeString().slice(0, 8));
   await page.portray('waiters');
   await node.put(`session/destroy/${holder}`);
   await page.sees('.locks td', 'Lock delay');
   await page.misses('.locks td', 'first');
   await page.screenshot('lock-delay');
   leave.abort();
+};
+
+exports['a semaphore is one row, from which a holder is freed for the waiter'] = async ({ page, node }) => {
+  const sessionsOf = (list = []) => list.flatMap(({ Session }) => (Session ? Session.slice(0, 8) : []));
+  const read = async () => (await node.get('locks?format=grouped&prefix=builds'))[0];
+  const jobs = [1, 2, 3].map(() => children.start('env',
+    [`RAFTKV_ADDR=${node.url}`, './raftkv', 'lock', 'builds', '--limit', '2', '--', 'sleep', '600'], 'ignore'));
+  await page.open(node, 'locks?q=builds');
+  await page.sees('.locks tr:only-child:has(li)', '2 of 2 slots held');
+  await page.sees('.heading', '1 lock, 3 sessions');
+  const { Slots, Waiters } = await read();
+  assert.deepStrictEqual([await page.texts('.locks a'), await page.texts('.holder .mono'), await page.texts('.locks li .mono')],
+    [['builds'], sessionsOf(Slots), sessionsOf(Waiters)]);
+  assert.deepStrictEqual(await page.texts('.sessions td[data-label=TTL]'), ['15s', '15s', '15s']);
+  await page.isAccessible();
+  await page.portray('semaphore');
+  await page.click('.holder:nth-child(2) button', 'Free');
+  await page.sees('dialog', 'holds 1 lock');
+  await page.click('dialog button', 'Free');
+  await page.sees('.holder', sessionsOf(Waiters)[0]);
+  assert.deepStrictEqual(sessionsOf((await read()).Slots), sessionsOf([Slots[0], Waiters[0]]));
+  await Promise.all(jobs.map((job) => (job.kill(), job.ended)));
 };
 
 exports['a hidden watch lets go of its stream, and then misses nothing'] = async ({ page, browser, node }) => {
