@@ -1,5 +1,5 @@
 // Compares two folders, and copies the selected keys in one transaction. The comparison is not live, so that a copy writes what was shown.
-import { hasCode, hasStatus, isPartial, messageOf, read, readJson, send } from './api.js';
+import { hasCode, hasStatus, isPartial, read, send } from './api.js';
 import { confirmBreak, explain, openDialog, toast } from './dialog.js';
 import { diffView, entrySide } from './diff_view.js';
 import { button, div, fill, h, heading, labelled, notice, span, state } from './dom.js';
@@ -7,14 +7,13 @@ import { count, matches, number, visible } from './format.js';
 import { messageField } from './history.js';
 import { parseEntries, pathOf, versionOf } from './kv.js';
 import { tryPreview } from './preview.js';
-import { commonFolder, planView, TONES } from './rollback.js';
+import { planView, TONES, undoView } from './rollback.js';
 import { isHidden, isSecret, loadSecrets, revealButton, secrets } from './secrets.js';
 import { Table } from './table.js';
 import { parameter, searchBox } from './url.js';
 
 const OPERATIONS_MAX = 2048; // the highest max-txn-ops
 const BYTES_MAX = 1 << 20;
-const PROBED_KEYS_MAX = 100;
 const TOO_LARGE = 'The selection is too large for one transaction. Select fewer keys, or use raftkv kv copy --batches.';
 
 /** @type {Record<string, string>} */
@@ -73,22 +72,6 @@ async function apply(chosen, message) {
     throw hasStatus(error, 409) ? new Error('Nothing was copied: a target key has changed since the comparison. Compare again.')
       : hasStatus(error, 413) && !hasCode(error, 'quota-exceeded') ? new Error(`${TOO_LARGE} (${error.message})`) : error;
   });
-}
-
-/**
- * Plans empty rollbacks to learn whether the copy can be undone, because few tokens may read the history's settings.
- * @param {string[]} keys
- */
-async function undoView(keys) {
-  try {
-    const index = (await readJson('status/node')).last_applied;
-    const probe = (/** @type {string} */ key, query = '') => readJson(`${pathOf(key, 'history/revert')}?to=${index}${query}`);
-    await Promise.all([keys.length > 1 && probe(commonFolder(keys), '&recurse'), ...keys.slice(0, PROBED_KEYS_MAX).map((key) => probe(key))]);
-    return h('p', {}, 'This is one change, which you can roll back in the Changes section.',
-      keys.length > PROBED_KEYS_MAX && ' Keys that are excluded from the history are not restored.');
-  } catch (error) {
-    return notice('warn', `You may be unable to roll this back. ${visible(messageOf(error))}`);
-  }
 }
 
 /** @param {string} from @param {string} to @param {Difference[]} chosen */

@@ -1,10 +1,12 @@
 // Modal dialogs and toast notifications.
-import { hasCode, isDenied, messageOf, request, token } from './api.js';
+import { hasCode, isDenied, messageOf, token } from './api.js';
 import { button, byId, div, fill, h, notice } from './dom.js';
-import { beginLogin, isSignedIn, listMethods } from './sso.js';
+import { beginLogin, endLogin, listMethods } from './sso.js';
 
 /** If `submit` returns this, its dialog stays open without an error. */
 export const STAY_OPEN = Symbol('stay open');
+
+const TOKEN_TITLE = 'ACL token';
 
 let toastTimer = 0;
 let wasTokenAsked = false;
@@ -92,10 +94,24 @@ export const confirmBreak = (attempt) => attempt('').catch(async (error) => {
   throw error;
 });
 
-async function signOut() {
-  await request('acl/logout', { method: 'POST' });
-  token.set('');
-  location.reload();
+/** Cancels all dialogs but the prompt for a token, and removes the toast. */
+export function closeDialogs() {
+  document.querySelectorAll('dialog').forEach((dialog) => dialog.getAttribute('aria-label') === TOKEN_TITLE || dialog.close());
+  fill(byId('toast'));
+}
+
+/** @param {string} secret */
+function useToken(secret) {
+  token.set(secret);
+  dispatchEvent(new Event('tokenchange'));
+}
+
+/** The page forgets the token first, so that this works during an outage too. */
+export function signOut() {
+  const secret = token.get();
+  wasTokenAsked = false;
+  useToken('');
+  endLogin(secret).catch((error) => toast(`You are signed out of this tab, but a single sign-on may still be valid. ${messageOf(error)}`, 'warn'));
 }
 
 /**
@@ -109,9 +125,6 @@ async function offerSignOn(field) {
   if (methods.length > 0) {
     field.after(...methods.map(({ Name, DisplayName }) =>
       button(`Sign in with ${DisplayName || Name}`, () => beginLogin(Name).catch(show))), errors);
-    if (token.get() && await isSignedIn()) {
-      errors.before(button('Sign out', () => signOut().catch(show)));
-    }
   }
 }
 
@@ -121,10 +134,14 @@ export async function askToken(reason = '') {
   const text = `${reason} The token is stored for this tab only. Leave the field empty to send no token.`;
   wasTokenAsked = true;
   offerSignOn(field);
-  if (await ask('ACL token', text, 'Use token', field)) {
-    token.set(field.value.trim());
-    wasTokenAsked = !token.get();
-    dispatchEvent(new Event('tokenchange'));
+  if (await ask(TOKEN_TITLE, text, 'Use token', field)) {
+    const secret = field.value.trim();
+    if (token.get() && !secret) {
+      signOut();
+    } else {
+      useToken(secret);
+    }
+    wasTokenAsked = !secret;
   }
 }
 

@@ -3,12 +3,14 @@
 import { ApiError } from './api.js';
 import { readUsers } from './app_data.js';
 import { AffectedApps } from './causes.js';
+import { attribution, conflictView } from './conflict.js';
+import { deletionView } from './deletion.js';
 import { explain, openDialog, toast } from './dialog.js';
 import { diffView } from './diff_view.js';
 import { button, div, fill, h, notice, span } from './dom.js';
-import { base64Of, bytesOf, count, number, textOf, visible } from './format.js';
+import { base64Of, bytesOf, count, number, shortDurations, textOf, visible } from './format.js';
 import { jsonFault } from './highlight.js';
-import { authorOf, messageField, readHistory, timeOf } from './history.js';
+import { messageField, readHistory } from './history.js';
 import { KeyHistory } from './key_history.js';
 import { readEntry, remove, save, valueOf, versionOf } from './kv.js';
 import { tryPreview } from './preview.js';
@@ -31,19 +33,16 @@ function factsOf(entry) {
     return [span('tag', 'does not exist')];
   }
   return [span('tag', `index ${number(entry.ModifyIndex)}`), entry.Flags !== '0' && span('tag', `flags ${entry.Flags}`),
-    entry.TTL && span('tag', `TTL ${entry.TTL}`),
+    entry.TTL && span('tag', `TTL ${shortDurations(entry.TTL)}`),
     entry.Session && h('a', { class: 'tag accent', href: '#locks' }, `locked by ${entry.Session.slice(0, 8)}`)];
 }
 
 /**
- * The author, time and message of the write that produced `entry`, if the history has recorded that write.
- * @param {Version | undefined} latest @param {Entry | null} entry
+ * An unsaved edit on its way to the next editor. It stays off the page until that editor has read the key.
+ * @typedef {{key: string, base: Entry | null, text: string}} Draft
+ * @type {Draft | null}
  */
-function attribution(latest, entry) {
-  return latest && latest.Time && (entry ? latest.Index === entry.ModifyIndex : latest.Deleted) &&
-    h('p', { class: 'attribution' }, latest.Deleted ? 'Deleted ' : 'Changed ', timeOf(latest), latest.Author && span('', ' by ', authorOf(latest)),
-      latest.Message && span('', ': ', h('q', {}, visible(latest.Message))));
-}
+let keptDraft = null;
 
 export class Editor {
   /** @param {string} key */
@@ -54,6 +53,8 @@ export class Editor {
      * @type {Entry | null}
      */
     this.base = null;
+    this.draft = keptDraft && keptDraft.key === key ? keptDraft : null;
+    keptDraft = null;
     this.isLoaded = false;
     this.isWriting = false;
     this.isPreviewing = false;
@@ -98,7 +99,11 @@ export class Editor {
   }
 
   isEdited() {
-    return this.field.isEdited();
+    return this.draft !== null || this.field.isEdited();
+  }
+
+  keepEdit() {
+    keptDraft = this.field.isEdited() ? { key: this.key, base: this.base, text: this.field.area.value } : this.draft;
   }
 
   /** @param {KeyboardEvent} event */
@@ -134,7 +139,14 @@ export class Editor {
     }
     this.conditions.show(groupByCondition(apps));
     this.current = entry;
-    this.hasHistory = !disabled;
+    // The history records locks and keys with a TTL only if it is configured to.
+    this.hasHistory = !disabled && (!entry || !(entry.Session || entry.TTL) || Boolean(latest && latest.Index === entry.ModifyIndex));
+    if (this.draft) {
+      this.adopt(this.draft.base);
+      this.field.area.value = this.draft.text;
+      this.field.paint();
+      this.draft = null;
+    }
     fill(this.lastChange, attribution(latest, entry));
     if (this.isLoaded && versionOf(entry) === versionOf(this.base)) {
       this.rebase(entry);
@@ -168,20 +180,17 @@ export class Editor {
 
   /** @param {Entry | null} theirs @param {Version | undefined} latest */
   showConflict(theirs, latest) {
-    fill(this.conflict, notice('warn', h('strong', {}, `Another client ${theirs ? 'changed' : 'deleted'} this key.`),
-      attribution(latest, theirs),
-      diffView({ label: 'When you began editing', bytes: valueOf(this.base) },
-        { label: theirs ? `Now, at index ${number(theirs.ModifyIndex)}` : 'Now', bytes: valueOf(theirs) }),
+    fill(this.conflict, notice('warn', ...conflictView('this key', this.base, theirs, latest),
       div('buttons', button('Discard my changes', () => this.adopt(theirs)),
         button('Overwrite with mine', () => this.save(theirs)))));
   }
 
   /**
-   * Returns null if a dialog is about to open already, or if the user has left meanwhile.
+   * Returns null if a dialog is open or about to open, or if the user has left meanwhile.
    * @param {{Value: string} | {Delete: true}} change
    */
   async preview(change) {
-    if (this.isPreviewing) {
+    if (this.isPreviewing || document.querySelector('dialog[open]')) {
       return null;
     }
     this.isPreviewing = true;
@@ -208,12 +217,11 @@ export class Editor {
 
   /** @param {Entry | null} base */
   async remove(base) {
-    const preview = await this.preview({ Delete: true });
+    const account = await deletionView(this.key, base).catch((error) => toast(explain(error), 'bad'));
+    const preview = account && await this.preview({ Delete: true });
     const message = messageField();
-    const text = this.hasHistory ? `You can restore ${visible(this.key)} later, unless it is excluded from the history or its history expires.`
-      : `${visible(this.key)} cannot be recovered after it is deleted.`;
-    if (preview && await openDialog({ title: 'Delete this key?', verb: 'Delete', isDanger: true, size: 'medium' },
-      h('p', {}, text), ...preview.view, this.hasHistory && message)) {
+    if (preview && await openDialog({ title: `Delete ${visible(this.key)}?`, verb: 'Delete', isDanger: true, size: 'medium' },
+      ...account, ...preview.view, this.hasHistory && message)) {
       this.change(() => remove(this.key, base, message.value), 'Deleted', this.field.area.value, preview);
     }
   }

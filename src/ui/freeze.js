@@ -68,6 +68,7 @@ let [applied, isLoading] = [-1, false];
 /** The token decides which freezes are visible. */
 export function forgetFreezes() {
   applied = -1;
+  fill(byId('freezes'));
 }
 
 /**

@@ -1,7 +1,8 @@
 // The Keys section: one page of a folder or search, beside the open key. Only that page is kept in memory.
 import { hasStatus, noneText } from './api.js';
-import { ask, explain } from './dialog.js';
-import { button, div, fill, h, heading, span } from './dom.js';
+import { deleteFolder } from './deletion.js';
+import { explain, openDialog, STAY_OPEN, toast } from './dialog.js';
+import { button, div, fill, h, heading, notice, span } from './dom.js';
 import { Editor } from './editor.js';
 import { count, visible } from './format.js';
 import { listFolder, pathOf, readPreviews, search } from './kv.js';
@@ -42,8 +43,10 @@ export class Keys {
     this.changes = h('a', { class: 'button' }, 'Recent changes');
     this.compare = h('a', { class: 'button' }, 'Compare');
     this.sizes = h('a', { class: 'button' }, 'Sizes');
+    this.isDeleting = false;
+    this.deleteButton = button('Delete folder', () => this.removeFolder());
     this.element = div('', heading('Keys', this.crumbs, this.search, this.changes, this.compare, this.sizes,
-      button('New key', () => this.create())),
+      this.deleteButton, button('New key', () => this.create())),
       div('split', div('', this.table.element, div('buttons pager', this.note, this.previous, this.next), this.valuesNote), this.detail));
     signal.addEventListener('abort', () => this.load++);
   }
@@ -55,6 +58,7 @@ export class Keys {
     this.changes.href = linkTo('changes', { prefix: folder });
     this.compare.href = linkTo('compare', { from: folder });
     this.sizes.href = linkTo('sizes', { in: folder });
+    this.deleteButton.hidden = !folder.endsWith('/');
     fill(this.crumbs, ...folderCrumbs(folder, folderLink));
     if (folder !== this.folder || this.search.value !== this.query) {
       this.folder = folder;
@@ -69,6 +73,12 @@ export class Keys {
 
   hasUnsaved() {
     return this.editor !== null && this.editor.isEdited();
+  }
+
+  keepEdit() {
+    if (this.editor) {
+      this.editor.keepEdit();
+    }
   }
 
   /** @param {NodeStatus} _node @param {boolean} changed */
@@ -144,11 +154,35 @@ export class Keys {
     this.previous.hidden = this.next.hidden = this.previous.disabled && this.next.disabled;
   }
 
+  async removeFolder() {
+    if (!this.isDeleting) { // the dialog opens only after several requests
+      this.isDeleting = true;
+      await deleteFolder(this.folder).catch((error) => toast(explain(error), 'bad'));
+      this.isDeleting = false;
+    }
+  }
+
   async create() {
     const name = h('input', { 'aria-label': 'Name', class: 'mono', required: true, spellcheck: 'false' });
+    const existing = h('div', { class: 'failure', role: 'alert' });
     name.value = this.folder;
-    if (await ask('New key', 'Enter the full key name. Slashes separate folders.', 'Continue', name)) {
-      location.hash = keyLink(name.value.replace(/^\/+/, ''));
-    }
+    const submit = async () => {
+      const key = name.value.replace(/^\/+/, '');
+      fill(existing);
+      if (!key) {
+        throw new Error('The name must have more than slashes.');
+      }
+      if (/(^|\/)\s|\s(\/|$)/.test(key)) {
+        throw new Error('The name, or a folder in it, begins or ends with a space. Remove that space.');
+      }
+      // A listing reads no secret. If it fails, the editor still shows an existing value.
+      if (await listFolder(key, '').then(({ names }) => names.includes(key), () => false)) {
+        fill(existing, notice('warn', 'This key exists already. ',
+          h('a', { href: keyLink(key), click: ({ target }) => target.closest('dialog').close() }, 'Open it')));
+        return STAY_OPEN;
+      }
+      location.hash = keyLink(key);
+    };
+    await openDialog({ title: 'New key', verb: 'Continue', submit }, h('p', {}, 'Enter the full key name. Slashes separate folders.'), name, existing);
   }
 }

@@ -1,7 +1,7 @@
 // Reads and writes keys through the API. Every write is a compare-and-set.
 import { ApiError, escapeKey, read, write } from './api.js';
 import { confirmBreak } from './dialog.js';
-import { bytesOf, preview } from './format.js';
+import { bytesOf, preview, visible } from './format.js';
 import { isSecret, loadSecrets, MASK, secrets } from './secrets.js';
 
 export const PAGE_SIZE = 100;
@@ -28,6 +28,12 @@ async function readPage(folder, after, query) {
 export const listFolder = (folder, after) => readPage(folder, after, `separator=/&limit=${PAGE_SIZE}`);
 
 /**
+ * The first keys of a folder and its subfolders.
+ * @param {string} folder
+ */
+export const listTree = (folder, after = '') => readPage(folder, after, `limit=${SCAN_SIZE}`);
+
+/**
  * Scans the key names in a folder until a page is full, and yields the partial result after each request.
  * @param {string} folder @param {string} after @param {string} text
  * @returns {AsyncGenerator<Page & {scanned: number, isDone: boolean}>}
@@ -36,7 +42,7 @@ export async function* search(folder, after, text) {
   const wanted = text.toLowerCase();
   const found = [];
   for (let scanned = 0, isDone = false; !isDone;) {
-    const page = await readPage(folder, after, `limit=${SCAN_SIZE}`);
+    const page = await listTree(folder, after);
     found.push(...page.names.filter((name) => name.slice(folder.length).toLowerCase().includes(wanted)));
     const next = found.length > PAGE_SIZE ? encodeURIComponent(found[PAGE_SIZE - 1]) : '';
     scanned += page.names.length;
@@ -93,14 +99,26 @@ export function save(key, base, text, message) {
 }
 
 /**
- * Returns false if `base` is out of date. Refuses a protected lock, which the `cas` of this request would break.
+ * Returns the held locks of a key or folder that is about to be deleted. Throws if one is protected, because a delete with
+ * `cas` or `recurse` would break it.
+ * @param {Scope} scope
+ */
+export async function readBreakableLocks({ key, isPrefix }) {
+  /** @type {ListedLock[]} */
+  const listed = await (await read(`locks?prefix=${encodeURIComponent(key)}`)).json();
+  const locks = listed.filter(({ Key }) => isPrefix || Key === key);
+  const lock = locks.find(({ Protected }) => Protected);
+  if (lock) {
+    throw new ApiError(409, `A session holds the lock ${visible(lock.Key)}. Free it in the Locks section, or run raftkv session destroy ${lock.Session}. Without that right, run raftkv kv delete with --cas and the key's index.`, false);
+  }
+  return locks;
+}
+
+/**
+ * Returns false if `base` is out of date.
  * @param {string} key @param {Entry | null} base @param {string} message
  */
 export async function remove(key, base, message) {
-  /** @type {ListedLock[]} */
-  const [lock] = base && base.Session ? await (await read(`locks?prefix=${encodeURIComponent(key)}`)).json() : [];
-  if (lock && lock.Key === key && lock.Protected) {
-    throw new ApiError(409, `A session holds this lock. End it on the Locks page, or run raftkv session destroy ${lock.Session}. Without that right, run raftkv kv delete with --cas ${versionOf(base)}.`, false);
-  }
+  await (base && base.Session && readBreakableLocks({ key }));
   return confirmBreak((query) => write('DELETE', `${pathOf(key)}?cas=${versionOf(base)}${query && `&${query}`}`, undefined, message));
 }

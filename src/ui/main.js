@@ -3,12 +3,12 @@
 // A browser allows six connections to a host for all its tabs together, so the page holds no blocking queries.
 // It polls the node's status, and reloads data only if the applied index has changed. A hidden tab does not poll.
 import { Access } from './access.js';
-import { deadline, link, request, token } from './api.js';
+import { deadline, isDenied, link, request, token } from './api.js';
 import { Apps } from './apps.js';
 import { revertFailure } from './cause_revert.js';
 import { Changes } from './changes.js';
 import { Compare } from './compare.js';
-import { ask, askToken, askTokenOnce, explain } from './dialog.js';
+import { ask, askToken, askTokenOnce, closeDialogs, explain, signOut } from './dialog.js';
 import { button, byId, fill, h, notice, span, state, withCode } from './dom.js';
 import { refreshFollower, stopFollowing } from './follow.js';
 import { askFreeze, forgetFreezes, refreshFreezes } from './freeze.js';
@@ -20,6 +20,7 @@ import { loadSecrets, secrets } from './secrets.js';
 import { Services } from './services.js';
 import { onKey } from './shortcuts.js';
 import { FolderSizes } from './sizes.js';
+import { checkToken } from './token_check.js';
 import { displayed, fillSearchBoxes } from './url.js';
 import { Watch } from './watch.js';
 
@@ -50,7 +51,7 @@ function open(name) {
   for (const tab of byId('sections').querySelectorAll('a')) {
     tab.setAttribute('aria-current', tab.hash === `#${['compare', 'sizes'].includes(name) ? 'keys' : name}` ? 'page' : 'false');
   }
-  return { name, life, view, errors, applied: -1, isBusy: false };
+  return { name, life, view, errors, applied: -1, isBusy: false, hasData: false };
 }
 
 /** @param {Tone} tone @param {string} word @param {string} [title] @param {string} [advice] */
@@ -81,12 +82,16 @@ async function refresh(node) {
   try {
     await (changed && SECTIONS_WITH_VALUES.includes(section.name) && loadSecrets());
     await (section === shown && section.view.refresh(node, changed));
+    section.hasData = true;
     fill(section.errors);
     if (section.applied < 0) {
       pulse(); // the user navigated or wrote during the refresh
     }
   } catch (error) {
     section.applied = -1;
+    if (section === shown && section.hasData && isDenied(error)) {
+      clearPage(); // the token has lost a permission
+    }
     // Ignore errors of a closed section, whose request may have used the previous token.
     fill(section.errors, section === shown && notice('bad', explain(error)));
   }
@@ -100,6 +105,10 @@ function onStatus(node) {
   if (link.deniesByDefault && !token.get()) {
     askTokenOnce('This cluster needs a token.');
   }
+  checkToken(node, (error) => {
+    clearPage();
+    explain(error);
+  });
   if (!shown.isBusy) {
     refresh(node);
   }
@@ -152,8 +161,24 @@ function showWarning(text) {
 }
 
 const hasUnsaved = () => Boolean(shown.view.hasUnsaved && shown.view.hasUnsaved());
-const redraw = () => (hasUnsaved() ? reload() : route(true));
-const labelToken = () => fill(byId('token'), token.get() ? 'Change token' : 'Token');
+const offerSignOut = () => { byId('sign-out').hidden = !token.get(); };
+
+function redraw(keepsEdit = true) {
+  if (keepsEdit && shown.view.keepEdit) {
+    shown.view.keepEdit();
+  }
+  route(true);
+}
+
+/** Removes all that was read with the earlier permissions, without waiting for a request that may fail. */
+function clearPage() {
+  Object.assign(secrets, { prefixes: null, areRevealed: false });
+  closeDialogs();
+  showWarning(null);
+  forgetFreezes();
+  stopFollowing();
+  redraw(Boolean(token.get()));
+}
 
 addEventListener('hashchange', async () => {
   if (!hasUnsaved() || await ask('Discard your changes?', 'The value that you edited is not saved.', 'Discard')) {
@@ -165,13 +190,10 @@ addEventListener('hashchange', async () => {
   }
 });
 addEventListener('tokenchange', () => {
-  labelToken();
-  Object.assign(secrets, { prefixes: null, areRevealed: false });
-  forgetFreezes();
-  stopFollowing();
-  redraw();
+  offerSignOut();
+  clearPage();
 });
-addEventListener('secretschange', redraw);
+addEventListener('secretschange', () => redraw());
 addEventListener('beforeunload', (event) => hasUnsaved() && event.preventDefault());
 addEventListener('outdated', reload);
 addEventListener('written', (event) => showWarning(/** @type {CustomEvent} */ (event).detail));
@@ -183,5 +205,6 @@ addEventListener('keydown', onKey);
 document.addEventListener('visibilitychange', pulse);
 byId('freeze').addEventListener('click', askFreeze);
 byId('token').addEventListener('click', () => askToken());
-labelToken();
+byId('sign-out').addEventListener('click', signOut);
+offerSignOut();
 route();

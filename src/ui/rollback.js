@@ -11,6 +11,7 @@ import { tryPreview } from './preview.js';
 import { isHidden } from './secrets.js';
 
 const LISTED_KEYS_MAX = 200;
+const PROBED_KEYS_MAX = 100;
 const SKIPPED = 'Locks, keys with a TTL and keys whose history was erased are skipped.';
 
 /** @type {Record<string, Tone>} */
@@ -23,6 +24,22 @@ export const TONES = { create: 'good', update: 'warn', delete: 'bad', skip: 'pla
 export function commonFolder(keys) {
   const prefix = keys.reduce((common, key) => common.slice(0, commonEnds(common, key)[0]));
   return prefix.slice(0, prefix.lastIndexOf('/') + 1);
+}
+
+/**
+ * Plans empty rollbacks to learn whether a write to `keys` can be undone, because few tokens may read the history's settings.
+ * @param {string[]} keys
+ */
+export async function undoView(keys) {
+  try {
+    const index = (await readJson('status/node')).last_applied;
+    const probe = (/** @type {string} */ key, query = '') => readJson(`${pathOf(key, 'history/revert')}?to=${index}${query}`);
+    await Promise.all([keys.length > 1 && probe(commonFolder(keys), '&recurse'), ...keys.slice(0, PROBED_KEYS_MAX).map((key) => probe(key))]);
+    return h('p', {}, 'This is one change, which you can roll back in the Changes section.',
+      keys.length > PROBED_KEYS_MAX && ' Keys that are excluded from the history are not restored.');
+  } catch (error) {
+    return notice('warn', `You may be unable to roll this back. ${visible(messageOf(error))}`);
+  }
 }
 
 /** @param {RevertPlan['Changes']} changes @param {string} label */

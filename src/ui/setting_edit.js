@@ -1,10 +1,11 @@
 // Changes one setting of an app, in a layer that the user chooses.
-import { hasStatus, read, write } from './api.js';
+import { hasStatus, isDenied, read, write } from './api.js';
 import { appPath, namesOf, readOptional, readUsers } from './app_data.js';
+import { conflictView } from './conflict.js';
 import { explain, openDialog, STAY_OPEN, toast } from './dialog.js';
 import { div, h, labelled, notice, span } from './dom.js';
 import { base64Of, count, visible } from './format.js';
-import { messageField } from './history.js';
+import { messageField, readHistory } from './history.js';
 import { pathOf, readEntry, remove, save } from './kv.js';
 import { readPreview } from './preview.js';
 import { isSecret } from './secrets.js';
@@ -128,12 +129,11 @@ function jsonOf(text, setting) {
 
 /**
  * The write is a check-and-set, so that it does what the preview shows.
- * @param {Target} target @param {string} pointer @param {string} json @param {boolean} isSpring @param {number} document
+ * @param {Target} target @param {Entry | null} entry @param {string} pointer @param {string} json @param {boolean} isSpring @param {number} document
  * @returns {Promise<Plan>}
  */
-async function planOf(target, pointer, json, isSpring, document) {
+async function planOf(target, entry, pointer, json, isSpring, document) {
   const { key, format, isFile } = target;
-  const entry = await readEntry(key);
   const put = (/** @type {string} */ text) => ({ change: { Key: key, Value: base64Of(text) },
     write: (/** @type {string} */ message) => save(key, entry, text, message) });
   if (!isFile) {
@@ -178,17 +178,35 @@ function targetView({ key, isFile, isSource, users, isFiltered, obstacle }, radi
   losesType && h('p', { class: 'muted' }, "In a folder, the value becomes a string, unless the app's schema converts it."));
 }
 
+/**
+ * A key that the token cannot read counts as missing, and its write is refused.
+ * @param {Target[]} targets
+ */
+const readEntries = (targets) => Promise.all(targets.map(({ key }) => readEntry(key).catch((error) => (isDenied(error) ? null : Promise.reject(error)))));
+
+/**
+ * Shows the values that have changed. Every target counts, because the other person may have chosen another layer.
+ * @param {Target[]} targets @param {(Entry | null)[]} before @param {(Entry | null)[]} now
+ */
+async function conflictsOf(targets, before, now) {
+  const contentOf = (/** @type {Entry | null} */ entry) => entry && (entry.Value || '');
+  return (await Promise.all(targets.map(async ({ key }, at) => (contentOf(before[at]) === contentOf(now[at]) ? []
+    : conflictView(visible(key), before[at], now[at], (await readHistory(key, 'limit=1')).versions[0]))))).flat();
+}
+
 /** @param {App} app @param {Setting} setting */
 async function edit(app, setting) {
   const isSpring = (await readOptional(appPath('apps/definition', app.Name)) || {}).Merge === 'spring';
   const targets = await readTargets(app, setting, isSpring);
   const usable = targets.filter(({ obstacle }) => !obstacle);
+  let entries = await readEntries(usable);
   // The default reaches the fewest apps. A file keeps the value's type, which a key in a folder does not.
   const [first] = [...usable].sort((a, b) => a.users - b.users || Number(b.isSource) - Number(a.isSource) || Number(b.isFile) - Number(a.isFile));
   const radios = targets.map((target) => h('input', { type: 'radio', name: 'layer', checked: target === first, disabled: !usable.includes(target) }));
   const value = h('input', { class: 'mono', value: setting.Value || '', spellcheck: 'false', autocomplete: 'off', autofocus: true });
   const number = h('input', { type: 'number', min: '1' });
   const choice = div('');
+  const conflict = h('div', { class: 'failure', role: 'alert' });
   const message = messageField();
   message.autofocus = true;
   const submit = async () => {
@@ -196,7 +214,16 @@ async function edit(app, setting) {
     if (!target) {
       throw new Error('This setting can be changed only by editing its key.');
     }
-    const plan = await planOf(target, setting.Pointer, jsonOf(value.value, setting), isSpring, Number(number.value));
+    const now = await readEntries(usable);
+    const conflicts = await conflictsOf(usable, entries, now);
+    entries = now;
+    if (conflicts.length > 0) {
+      const consent = h('input', { type: 'checkbox', required: true });
+      conflict.replaceChildren(notice('warn', ...conflicts, h('label', {}, consent, ' Apply my change on top of this one')));
+      consent.focus();
+      return STAY_OPEN;
+    }
+    const plan = await planOf(target, now[usable.indexOf(target)], setting.Pointer, jsonOf(value.value, setting), isSpring, Number(number.value));
     return await review(app, setting, plan, message).catch((error) => {
       if (error.violation && error.violation.Rule === 'document') {
         choice.replaceChildren(div('field', labelled('Document', number)));
@@ -208,7 +235,7 @@ async function edit(app, setting) {
     div('field', labelled('Value', value), h('p', { class: 'muted' },
       isBoolean(setting) ? 'Write true or false. ' : 'Text that is not JSON is a string. ', 'null removes the setting from the layer.')),
     h('fieldset', { class: 'targets' }, h('legend', {}, 'Save it in'), ...targets.map((target, at) => targetView(target, radios[at], setting))),
-    choice,
+    choice, conflict,
     first && first.users > 1 && notice('warn', `${app.Name} has no layer of its own that can override this setting here.`));
   value.select();
   if (await isSaved) {

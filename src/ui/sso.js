@@ -1,5 +1,5 @@
 // Single sign-on. The tab remembers a login while it is at the identity provider; callback.js finishes it.
-import { readJson, request } from './api.js';
+import { hasCode, request } from './api.js';
 
 const PENDING_ITEM = 'raftkv-login';
 
@@ -9,8 +9,22 @@ const post = async (step, body) => (await request(`acl/oidc/${step}`, { method: 
 /** @returns {Promise<{Name: string, DisplayName: string}[]>} */
 export const listMethods = async () => (await request('internal/ui/oidc-auth-methods')).json();
 
-/** Returns whether a login created the tab's token. */
-export const isSignedIn = () => readJson('acl/token/self').then((self) => Boolean(self.AuthMethod), () => false);
+/**
+ * Deletes the token if a login created it. Any other token may have more users.
+ * @param {string} secret
+ */
+export async function endLogin(secret) {
+  const headers = { 'X-Consul-Token': secret };
+  try {
+    if ((await (await request('acl/token/self?stale', { headers })).json()).AuthMethod) {
+      await request('acl/logout', { method: 'POST', headers });
+    }
+  } catch (error) {
+    if (!hasCode(error, 'token-not-found') && !hasCode(error, 'acl-disabled')) {
+      throw error;
+    }
+  }
+}
 
 /** @param {string} AuthMethod */
 export async function beginLogin(AuthMethod) {

@@ -90,7 +90,7 @@ exports['the editor names the app that a write would break, and warns before a d
   await page.save();
   await page.sees('.violation', 'would break identity/dev');
   await page.sees('.invalid', '0644');
-  await page.click('button', 'Delete');
+  await page.click('.editor button', 'Delete');
   await page.sees('dialog .preview', 'Breaks 1 app');
 };
 
@@ -100,7 +100,7 @@ exports['a deletion that would break an app needs a second confirmation'] = asyn
   await node.get('app/needy');
   await page.open(node, 'keys?key=needed/base.yaml');
   for (const [verb, result, status] of [['Cancel', 'would break the app "needy"', 200], ['Proceed anyway', 'Deleted', 404]]) {
-    await page.click('button:enabled', 'Delete');
+    await page.click('.editor button:enabled', 'Delete');
     await page.click('dialog button', 'Delete');
     await page.sees('dialog', 'needy would keep its last good version');
     await page.click('dialog button', verb);

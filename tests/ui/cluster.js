@@ -18,8 +18,8 @@ function freeAddress() {
 }
 
 class Member {
-  constructor(name, client, peer) {
-    Object.assign(this, { name, client, peer, url: `http://${client}`, headers: {} });
+  constructor(name, client, peer, scheme) {
+    Object.assign(this, { name, client, peer, url: `${scheme}://${client}`, headers: {} });
     this.folder = fs.mkdtempSync(`${children.work}/${name}-`);
   }
 
@@ -92,10 +92,10 @@ class Member {
 const isReady = async (member) => (await member.fetch('/readyz')).ok;
 
 // The election timeout is long enough that a busy browser on the same cores deposes no leader.
-async function startCluster(size, flags = []) {
+async function startCluster(size, flags = [], scheme = 'http') {
   const members = [];
   for (let i = 1; i <= size; i++) {
-    members.push(new Member(`node${i}`, await freeAddress(), await freeAddress()));
+    members.push(new Member(`node${i}`, await freeAddress(), await freeAddress(), scheme));
   }
   const initial = members.map(({ name, peer }) => `${name}=${peer}`).join();
   members.forEach((member) => member.start(['--initial-cluster', initial, '--election-timeout', '2s', ...flags]));

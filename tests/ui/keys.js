@@ -60,22 +60,29 @@ exports['invalid JSON, leaving an edit and deleting are asked about'] = async ({
   await page.click('button', 'Save');
   await page.click('dialog button', 'Save anyway');
   await node.holds('..', '{"a": 1,}');
-  await page.click('button', 'Delete');
+  await page.click('.editor button', 'Delete');
   await page.click('dialog button', 'Delete');
   await node.holds('..', null);
 };
 
-exports['a protected lock is not deleted'] = async ({ page, node }) => {
-  const session = await node.lock('protected/job', 'holder');
-  assert(await node.put(`locks/protected/job?acquire=${session}&queue=1s`));
-  await page.open(node, 'keys?in=protected/');
-  await page.click('.keys a', 'job');
-  await page.sees('.tag', 'locked by');
-  await page.click('button', 'Delete');
-  await page.click('dialog button', 'Delete');
-  await page.sees('body', `raftkv session destroy ${session}`);
-  await node.holds('protected/job', 'holder');
-  await node.put(`session/destroy/${session}`);
+exports['New key says if the name exists, or begins or ends with a space'] = async ({ page, node }) => {
+  await node.put('kv/named/taken', 'old');
+  await page.open(node, 'keys?in=named/');
+  await page.click('button', 'New key');
+  for (const name of [' named/a', 'named/ a', 'named/a ']) {
+    await page.type('dialog input', name);
+    await page.press('Enter');
+    await page.sees('dialog .notice.bad', 'with a space');
+    await page.type('dialog input', '/named/taken');
+    await page.press('Enter');
+    await page.sees('dialog .notice.warn', 'exists already');
+  }
+  await page.click('dialog a', 'Open it');
+  await page.sees('.code', 'old');
+  await page.click('button', 'New key');
+  await page.type('dialog input', 'named/take');
+  await page.press('Enter');
+  await page.sees('.editor .tag', 'does not exist');
 };
 
 exports['a large folder comes in pages, and is searched to its end'] = async ({ page, node }) => {

@@ -6,8 +6,8 @@ const { Browser } = require('./browser');
 const { startCluster } = require('./cluster');
 
 // The last suite stops nodes.
-const SUITES = ['looks', 'safety', 'origins', 'keys', 'services', 'live', 'tokens', 'access', 'history', 'apps', 'rollouts',
-  'causes', 'reverts', 'compare', 'settings', 'freeze', 'runs', 'traffic', 'secrets', 'sso', 'failures'];
+const SUITES = ['looks', 'safety', 'origins', 'keys', 'deletion', 'services', 'live', 'tokens', 'sign_out', 'access', 'history', 'apps',
+  'rollouts', 'causes', 'reverts', 'compare', 'settings', 'freeze', 'runs', 'traffic', 'secrets', 'sso', 'tls', 'failures'];
 
 // Runs pairs of a name and a function, prints the results, and exits.
 async function runCases(cases, skipped = 0) {

@@ -149,10 +149,39 @@ exports['a setting is saved in its source only if that is as it was previewed'] 
   await page.press('Escape');
   await page.misses('dialog ~ dialog');
   await page.click('dialog button', 'Review');
+  await page.click('dialog label', 'Apply my change');
+  await page.click('dialog button', 'Review');
   await page.sees('.preview', 'tenant: 1 → 9007199254740995');
   await page.press('Enter');
   await node.holds(key, '{"rate": 1.20, "tenant": 9007199254740995}');
 };
+
+for (const [place, key] of [['the same', 'own.yaml'], ['another', 'base.yaml']]) {
+  exports[`the second editor of a setting is shown the first one's change in ${place} layer`] = async ({ page }) => {
+    const { node, manager } = await startSecured();
+    await Promise.all([node.put('kv/base.yaml', 'pool: 1\n'), node.put('kv/own.yaml', 'color: red\n')]);
+    await node.put('apps/definition/shop', { Layers: [{ Name: 'base.yaml' }, { Name: 'own.yaml' }] });
+    await page.openWithToken(node, 'apps?app=shop', manager);
+    await page.click('[aria-label="Edit pool"]');
+    await page.type('dialog .field input', '3');
+    await page.click('dialog .targets label', 'own.yaml');
+    await node.putAs(await node.authorToken('Dana'), key, 'pool: 2\n', 'More room');
+    await page.click('dialog button', 'Review');
+    await page.sees('dialog .notice.warn', `Another client changed ${key}`);
+    await page.sees('dialog ins', 'pool: 2');
+    await page.sees('dialog .attribution', 'Dana');
+    await page.isAccessible();
+    await page.screenshot('setting-conflict');
+    assert(!await page.evaluate('document.querySelector("dialog form").checkValidity()'));
+    await page.click('dialog label', 'Apply my change');
+    await page.click('dialog button', 'Review');
+    await page.sees('.preview', 'pool: 2 → 3');
+    await page.click('dialog ~ dialog button', 'Save');
+    await page.misses('dialog');
+    assert.strictEqual((await node.get('app/shop')).pool, 3);
+    await node.kill();
+  };
+}
 
 exports['folders, missing layers, Spring files and secrets are edited in their own ways'] = async ({ page }) => {
   const { node, manager } = await startSecured();

@@ -65,10 +65,9 @@ test('a person signs in, is named as the author, and signs out', async (page, { 
   assert(!log().includes('is ignored'));
   const secret = await page.evaluate('sessionStorage.getItem("raftkv-token")');
   assert(!page.requests.join().includes(secret));
-  await page.click('#token');
-  await page.click('dialog button', 'Sign out');
+  await page.click('#sign-out');
   await page.sees('dialog', 'needs a token');
-  assert.strictEqual((await node.fetch('/v1/acl/token/self', { headers: { 'X-Consul-Token': secret } })).status, 403);
+  await until('the token is deleted', async () => (await node.fetch('/v1/acl/token/self', { headers: { 'X-Consul-Token': secret } })).status === 403);
 });
 
 test('a refusal is explained', async (page, { front }) => {
