@@ -360,7 +360,8 @@ def test_the_listing_groups_semaphores_only_on_request():
     def plain(key, owner, is_delayed=False):
         return (key, None, owner, is_delayed, [], [])
 
-    with started() as cluster, contextlib.closing(http.client.HTTPConnection(cluster.nodes[0].client)) as wait:
+    with (started() as cluster,
+          contextlib.closing(http.client.HTTPConnection(cluster.nodes[0].client)) as wait):
         node = cluster.nodes[0]
         own, second, ended = session(node), session(node), session(node, LockDelay="60s")
         keys = ["a", "a/.slots/1-of-2", "a/.slots/next", "b/.slots/1-of-2", "c/.slots/3-of-2",
