@@ -63,6 +63,7 @@ enum cli_exit cmd_locks(struct cli *cli, const struct args *args)
     url_query(&call.url, "unheld");
     url_parameter(&call.url, "prefix", *prefix != '\0' ? prefix : NULL);
     url_parameter(&call.url, "format", cli->json ? NULL : "grouped");
+    call.response.hides_warnings = true; /* a member of 0.9.0 warns that it ignores the format */
     const json_t *locks = call_fetch(&call);
     if (locks == NULL) {
         return call_end(&call, CLI_REFUSED);
