@@ -300,8 +300,8 @@
       cmd_kv_compare,                                                                              \
       "{FIRST SECOND [--exclude PATTERN]... [--check] | KEY [--since POINT | --from POINT] [--to " \
       "POINT]} [--recurse] [--show-secrets]",                                                      \
-      "Compare two keys or two folders, such as `staging/shop/` and `prod/shop/`. With one name, " \
-      "show its last change, or its changes between two points.")                                  \
+      "Compare two keys or two folders, such as `config/shop-staging/` and `config/shop-prod/`. "  \
+      "With one name, show its last change, or its changes between two points.")                   \
     X("kv", "copy", 2, 2,                                                                          \
       ARGS_LIST(ARGS_RECURSE, ARGS_DELETE, ARGS_EXCLUDE, ARGS_YES, ARGS_BATCHES, ARGS_STRICT,      \
                 ARGS_NO_STRICT, ARGS_OVERWRITE_SECRETS, ARGS_EXPOSE_SECRETS, ARGS_MESSAGE,         \
@@ -309,8 +309,8 @@
       cmd_kv_copy,                                                                                 \
       "SOURCE TARGET [--delete] [--exclude PATTERN]... [--no-strict] [--dry-run | --yes] "         \
       "[--batches] [--expose-secrets] [--overwrite-secrets] [-m TEXT]",                            \
-      "Copy a key or a folder, such as `staging/shop/` to `prod/shop/`. Show a diff, and write "   \
-      "the differences atomically.")                                                               \
+      "Copy a key or a folder, such as `config/shop-staging/` to `config/shop-prod/`. Show a "     \
+      "diff, and write the differences atomically.")                                               \
     X("kv", "revert", 1, 1,                                                                        \
       ARGS_LIST(ARGS_RECURSE, ARGS_TO, ARGS_YES, ARGS_DRY_RUN, ARGS_BATCHES, ARGS_MESSAGE,         \
                 ARGS_STRICT, ARGS_NO_STRICT, ARGS_ALL, ARGS_SHOW_SECRETS),                         \

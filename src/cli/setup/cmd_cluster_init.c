@@ -426,7 +426,7 @@ enum cli_exit cmd_cluster_init(struct cli *cli, const struct args *args)
         summary_print(&init);
     }
     if (is_done && args_has(args, ARGS_DNS)) {
-        fputs("An existing member serves DNS after you repeat that pipe for it.\n", cli->out);
+        fputs("An existing member serves DNS after you invite it again in that way.\n", cli->out);
     }
     if (is_done && init.keeps_data) {
         fputs("The node's clients now need its new address, the CA and a token.\n", cli->out);

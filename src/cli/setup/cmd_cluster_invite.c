@@ -258,7 +258,7 @@ static bool dns_token_add(struct invite *invite)
     } else {
         cli_note(invite->site.cli,
                  "warning: the token in %s is no longer valid, so the invitation does not set up "
-                 "DNS; repeat `raftkv cluster init` with --dns, and then this pipe",
+                 "DNS; repeat `raftkv cluster init` with --dns, and then this invitation",
                  file.text);
     }
     return true;

@@ -76,7 +76,7 @@ static bool choose(struct claim *claim, bool is_new, char name[RK_NODE_NAME_SIZE
     if (uses_host_name && status == HTTP_STATUS_CONFLICT) {
         cli_note(cli,
                  "warning: cannot use the host name %s (%s), so this machine is named after its "
-                 "address. To choose a name, repeat the pipe with `cluster join --node NAME`",
+                 "address. To choose a name, repeat the invitation with `cluster join --node NAME`",
                  host.nodename, claim->reason);
         status = claim_run(claim, "");
     }
@@ -91,14 +91,14 @@ static bool choose(struct claim *claim, bool is_new, char name[RK_NODE_NAME_SIZE
     if (!is_new && *name == '\0') {
         cli_note(cli,
                  "this proxy has no name. For locks that follow the machine and services that "
-                 "return by themselves, repeat the pipe with `cluster join --node %s`",
+                 "return by themselves, repeat the invitation with `cluster join --node %s`",
                  host.nodename);
     } else if (status == HTTP_STATUS_OK) {
         memcpy(name, claim->name, sizeof(claim->name));
     } else if (status != 0) {
         cli_note(cli,
                  "warning: the token gets no rights for this machine's name and sessions (%s). "
-                 "Repeat the pipe later, with a new invitation and `cluster join --node NAME`",
+                 "Later, give a new invitation to `cluster join --node NAME`",
                  claim->reason);
     }
     return status != 0;

@@ -142,7 +142,7 @@ bool machine_token_install(struct machine_token *token, enum site_access access)
     if (token->is_offline) {
         cli_note(site->cli, "warning: the cluster does not respond, so %s",
                  token->is_kept ? "this machine keeps its token, whose rights may differ from the "
-                                  "invitation's. Repeat the pipe later, or pass --new-token"
+                                  "invitation's. Repeat the invitation later, or pass --new-token"
                                 : "it does not know that the invitation is used. Do not give it "
                                   "to a machine that has a token, which would discard this one");
         return true;
