@@ -76,7 +76,7 @@
       "Its log names the missing permission.") \
     X(NO_BACKUP, "no-backup", WARNING, CLUSTER, "There is no recent backup", "") \
     X(HEAVY_CLIENT, "heavy-client", NOTICE, MEMBER, "has a heavy client", \
-      "If it polls, make it use blocking queries or `raftkv watch`. max-requests-per-client limits its rate.") \
+      "If it polls, make it use blocking queries or `raftkv kv watch`. max-requests-per-client limits its rate.") \
     X(UNCHECKED, "unchecked", UNKNOWN, MEMBER, "was not fully checked", "") \
     X(STRANGER, "stranger", CRITICAL, CLUSTER, "Nodes that clients use do not share their data", \
       "Keep all data directories, and see \"Cloned machines\" and \"An empty cluster has formed\" in the manual.") \
