@@ -1,6 +1,7 @@
 /* raftkv doctor: prints every finding with its evidence and remedy. */
 #include <string.h>
 
+#include "base/array.h"
 #include "cli/app/app_definition.h"
 #include "cli/call.h"
 #include "cli/cluster/doctor_bundle.h"
@@ -143,6 +144,57 @@ static void json_render(const struct overview *overview, struct verdict verdict,
     rk_json_object_end(&json);
 }
 
+static bool has_notice(const struct findings *findings, enum finding_kind kind)
+{
+    for (uint32_t i = 0; i < findings->count; i++) {
+        if (findings->items[i].severity == FINDING_NOTICE &&
+            finding_is(&findings->items[i], kind)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool notices_drop(struct findings *findings, enum finding_kind kind)
+{
+    const uint32_t count = findings->count;
+
+    findings->count = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        const struct finding it = findings->items[i];
+        if (it.severity != FINDING_NOTICE || !finding_is(&it, kind)) {
+            findings->items[findings->count++] = it;
+        }
+    }
+    return findings->count < count;
+}
+
+/* A single voter on loopback with default settings is one choice, and its gaps have one remedy. */
+static void default_node_fold(struct findings *findings)
+{
+    static const enum finding_kind gaps[] = {FINDING_NO_TOLERANCE, FINDING_NO_CLIENT_TLS,
+                                             FINDING_NO_PEER_TLS, FINDING_NO_ENCRYPTION};
+    struct finding notice = {.severity = FINDING_NOTICE};
+
+    for (size_t i = 0; i < RK_COUNT_OF(gaps); i++) {
+        if (!has_notice(findings, gaps[i])) {
+            return;
+        }
+    }
+    for (size_t i = 0; i < RK_COUNT_OF(gaps); i++) {
+        (void)notices_drop(findings, gaps[i]);
+    }
+    /* A node reports this a moment after its start. With ACLs in use, no-peer-tls would be critical. */
+    (void)notices_drop(findings, FINDING_NO_ACLS);
+    const bool lacks_backups = notices_drop(findings, FINDING_NO_BACKUP);
+    FINDING_SET(notice.problem, "This is a single node that listens only on loopback");
+    FINDING_SET(notice.evidence, "it has no TLS, ACLs%s",
+                lacks_backups ? ", encryption or scheduled backups" : " or encryption");
+    FINDING_SET(notice.remedy, "That suits development. For production, use `raftkv cluster init`. "
+                               "`raftkv doctor --json` lists a remedy for each gap.");
+    findings_add(findings, notice);
+}
+
 /* Lines are not wrapped, so that commands can be copied. Consecutive findings with the same remedy share it. */
 static void text_render(const struct findings *findings, struct verdict verdict,
                         struct rk_buf *text)
@@ -175,7 +227,7 @@ static void text_render(const struct findings *findings, struct verdict verdict,
 }
 
 static enum cli_exit report(const struct cli *cli, const struct args *args,
-                            const struct survey *survey, const struct overview *overview)
+                            const struct survey *survey, struct overview *overview)
 {
     const struct verdict verdict = verdict_of(survey, &overview->findings);
     const bool has_bundle = args_has(args, ARGS_BUNDLE);
@@ -186,6 +238,10 @@ static enum cli_exit report(const struct cli *cli, const struct args *args,
     rk_buf_init(&json, REPORT_SIZE_MAX);
     rk_buf_init(&text, REPORT_SIZE_MAX);
     json_render(overview, verdict, &json);
+    /* The JSON keeps every kind, because programs select by it. */
+    if (survey->rows_count == 1) {
+        default_node_fold(&overview->findings);
+    }
     text_render(&overview->findings, verdict, &text);
     if (!has_bundle || strcmp(args->bundle, "-") != 0) {
         output_bytes(cli->out, rk_buf_bytes(args->json ? &json : &text));

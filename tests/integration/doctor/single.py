@@ -48,6 +48,23 @@ def app_start(cluster, name, count, flags=""):
     return instances
 
 
+def test_default_node_has_one_notice():
+    def notices():  # the disk of the test machine may be slow enough for another
+        return re.findall(r"(?m)^NOTE  (?!n1 has a slow disk)(.*)", cluster.run("doctor").stdout)
+
+    with Patient(1) as cluster:
+        cluster.is_healthy()
+        cluster.finds("no-acls", "notice", "n1")  # a node reports it a moment after its start
+        same(notices(), ["This is a single node that listens only on loopback: "
+                         "it has no TLS, ACLs, encryption or scheduled backups."])
+        check(kinds(cluster.examine()) >= {"no-tolerance", "no-client-tls", "no-peer-tls", "no-acls",
+                                           "no-encryption", "no-backup"}, "the JSON lacks a kind")
+        cluster.must("encryption init keys-of-n1")
+        cluster.restart(cluster.nodes[0], "--encryption-key-file", "keys-of-n1")
+        cluster.finds("no-acls", "notice", "n1")
+        check(any("does not enforce tokens" in it for it in notices()), "a configured node's gaps are folded")
+
+
 def test_open_ports_and_missing_acls():
     if [name for _, name in socket.if_nameindex()] != ["lo"]:
         raise unittest.SkipTest("needs a network namespace of its own")
