@@ -81,6 +81,18 @@ static void signal_handle(struct loop *loop)
     }
 }
 
+/* The response to a probe can move the proxy to another cluster. */
+static void fetcher_run(struct loop *loop, bool reads_sockets)
+{
+    proxy_fetcher_run(&loop->proxy.fetcher, reads_sockets);
+    if (proxy_members_take_switch(&loop->proxy.members)) {
+        proxy_lookups_file_leave_cluster(&loop->lookups_file);
+        if (loop->dns != NULL) {
+            proxy_dns_leave_cluster(loop->dns);
+        }
+    }
+}
+
 static void loop_turn(struct loop *loop)
 {
     struct proxy *proxy = &loop->proxy;
@@ -111,8 +123,7 @@ static void loop_turn(struct loop *loop)
     }
     /* Responses are read first, so that a delay of the proxy is not blamed on the members. */
     now_ms = rk_monotonic_ms();
-    proxy_fetcher_run(&proxy->fetcher,
-                      watched[3].revents != 0 ||
+    fetcher_run(loop, watched[3].revents != 0 ||
                           now_ms >= rk_min_u64(proxy->tick_ms, proxy->fetcher.deadline_ms));
     now_ms = rk_monotonic_ms();
     if (now_ms >= proxy->tick_ms) {
@@ -137,7 +148,7 @@ static void loop_turn(struct loop *loop)
     if (TAILQ_EMPTY(&proxy->writes)) {
         const bool was_long =
             rk_monotonic_ms() > now_ms + 1; /* a kept connection may have been closed since */
-        proxy_fetcher_run(&proxy->fetcher, was_long);
+        fetcher_run(loop, was_long);
     }
 }
 

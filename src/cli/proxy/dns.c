@@ -27,7 +27,6 @@ struct proxy_dns {
     struct rk_buf target;
     struct rk_buf meta; /* of the last node */
     uint64_t zone_serial;
-    char cluster[CLIENT_CLUSTER_ID_SIZE];
     char datacenter[DNS_NAME_SIZE_MAX + 1];
 };
 
@@ -241,16 +240,16 @@ uint64_t proxy_dns_deadline_ms(const struct proxy_dns *dns)
     return dns_server_deadline_ms(dns->server);
 }
 
+/* The saved names of a new cluster are of no use without its zone, so that must be fetched with the first of them. */
+void proxy_dns_leave_cluster(struct proxy_dns *dns)
+{
+    proxy_dns_names_clear(&dns->names);
+}
+
 void proxy_dns_turn(struct proxy_dns *dns, bool is_readable, uint64_t now_ms)
 {
-    const struct proxy *proxy = dns->names.proxy;
     const bool has_news = proxy_dns_names_turn(&dns->names, now_ms);
 
-    /* The saved names of a new cluster are of no use without its zone, so that must be fetched with the first of them. */
-    if (strcmp(dns->cluster, proxy->members.cluster) != 0) {
-        memcpy(dns->cluster, proxy->members.cluster, sizeof(dns->cluster));
-        proxy_dns_names_clear(&dns->names);
-    }
     dns->now_ms = now_ms;
     if (is_readable || has_news || now_ms >= proxy_dns_deadline_ms(dns)) {
         dns_server_turn(dns->server, has_news);

@@ -11,6 +11,8 @@ struct proxy_dns;
 /* Logs the reason and returns NULL if it cannot listen. */
 struct proxy_dns *proxy_dns_new(struct proxy *proxy, const char *address);
 void proxy_dns_free(struct proxy_dns *dns); /* NULL is allowed */
+/* Makes the next queries fetch their data again. */
+void proxy_dns_leave_cluster(struct proxy_dns *dns);
 
 /* Call proxy_dns_turn() after the relays have run, and at the latest when this is readable or the deadline has come. */
 int proxy_dns_fd(const struct proxy_dns *dns);

@@ -91,6 +91,7 @@ static void entry_read(struct proxy_lookups *lookups, struct rk_reader *in, uint
 /* Returns why the contents are of no use, or NULL. */
 static const char *contents_take(const struct proxy_lookups_file *file, struct rk_bytes contents)
 {
+    const char *cluster = file->proxy->members.cluster;
     struct rk_reader in = {.rest = contents};
     const uint64_t now_ms = rk_wall_ms();
 
@@ -103,10 +104,10 @@ static const char *contents_take(const struct proxy_lookups_file *file, struct r
         rk_crc32c(0, contents.data, contents.size - sizeof(uint32_t))) {
         return "it is damaged";
     }
-    if (file->cluster[0] == '\0') {
+    if (cluster[0] == '\0') {
         return "no members are saved for these addresses, so it may be from another cluster";
     }
-    if (!rk_bytes_equal_text(bytes_read(&in), file->cluster)) {
+    if (!rk_bytes_equal_text(bytes_read(&in), cluster)) {
         return "it is from another cluster";
     }
     /* After a power failure, when the answers are needed most, the clock may be behind. */
@@ -128,7 +129,6 @@ void proxy_lookups_file_init(struct proxy_lookups_file *file, struct proxy *prox
     *file = (struct proxy_lookups_file){.proxy = proxy,
                                         .saver = proxy_saver_new(proxy->cli, path, 0600),
                                         .pause_ms = PAUSE_MS_MIN / 2};
-    memcpy(file->cluster, proxy->members.cluster, sizeof(file->cluster));
     if (stat(path, &status) != 0) {
         return;
     }
@@ -165,11 +165,6 @@ void proxy_lookups_file_tick(struct proxy_lookups_file *file, uint64_t now_ms)
     const bool is_outage = file->was_ready && !is_ready;
 
     file->was_ready = is_ready;
-    if (file->cluster[0] != '\0' && strcmp(file->cluster, proxy->members.cluster) != 0) {
-        cli_note(proxy->cli, "dropping the saved lookups: they are from another cluster");
-        proxy_lookups_leave_cluster(&proxy->lookups);
-    }
-    memcpy(file->cluster, proxy->members.cluster, sizeof(file->cluster));
     if (now_ms >= file->retry_ms) {
         file->retry_ms = now_ms + RETRY_MS;
         proxy_saver_retry(file->saver);
@@ -179,6 +174,14 @@ void proxy_lookups_file_tick(struct proxy_lookups_file *file, uint64_t now_ms)
                                     (proxy->lookups.is_changed ? file->pause_ms : AGES_PAUSE_MS))) {
         file->written_ms = now_ms;
         file_write(file);
+    }
+}
+
+void proxy_lookups_file_leave_cluster(struct proxy_lookups_file *file)
+{
+    if (file->saver != NULL) {
+        cli_note(file->proxy->cli, "dropping the saved lookups: they are from another cluster");
+        proxy_lookups_leave_cluster(&file->proxy->lookups);
     }
 }
 

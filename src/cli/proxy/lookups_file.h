@@ -8,7 +8,6 @@
 struct proxy_lookups_file {
     struct proxy *proxy;
     struct proxy_saver *saver;
-    char cluster[CLIENT_CLUSTER_ID_SIZE]; /* at the last tick, or "" */
     uint64_t retry_ms;
     uint64_t written_ms;
     uint64_t pause_ms; /* before a change is written */
@@ -19,6 +18,8 @@ struct proxy_lookups_file {
 void proxy_lookups_file_init(struct proxy_lookups_file *file, struct proxy *proxy,
                              const char *members_file);
 void proxy_lookups_file_tick(struct proxy_lookups_file *file, uint64_t now_ms);
+/* Keeps the answers of the former cluster out of the file. */
+void proxy_lookups_file_leave_cluster(struct proxy_lookups_file *file);
 /* Writes the file a last time, and waits for that. */
 void proxy_lookups_file_done(struct proxy_lookups_file *file);
 

@@ -60,6 +60,7 @@ static bool list_take(struct proxy_members *members, const json_t *status)
     bool has_changed = strcmp(members->cluster, cluster) != 0;
     uint64_t listed = 0;
 
+    members->has_switched |= has_changed && members->cluster[0] != '\0';
     (void)snprintf(members->cluster, sizeof(members->cluster), "%s", cluster);
     for (size_t i = 0; i < json_array_size(addresses); i++) {
         const char *address = text_of(json_array_get(addresses, i));
@@ -79,6 +80,14 @@ static bool list_take(struct proxy_members *members, const json_t *status)
         members->at[i].is_listed = is_listed;
     }
     return has_changed;
+}
+
+bool proxy_members_take_switch(struct proxy_members *members)
+{
+    const bool has_switched = members->has_switched;
+
+    members->has_switched = false;
+    return has_switched;
 }
 
 static void file_write(const struct proxy_members *members, const json_t *status)

@@ -47,6 +47,7 @@ struct proxy_members {
     const char *file;          /* or NULL */
     struct proxy_saver *saver; /* of that file */
     char cluster[CLIENT_CLUSTER_ID_SIZE];
+    bool has_switched; /* for proxy_members_take_switch() */
     struct proxy_member at[PROXY_MEMBERS_MAX];
     struct proxy_member *current;         /* no other is in better health */
     const struct proxy_member *announced; /* the ready member that the log names, or NULL */
@@ -58,6 +59,9 @@ void proxy_members_init(struct proxy_members *members, const struct cli *cli,
                         struct proxy_fetcher *fetcher, const char *file);
 void proxy_members_done(struct proxy_members *members);
 void proxy_members_tick(struct proxy_members *members, uint64_t now_ms);
+
+/* Returns true once after a probe has replaced the known cluster with another. */
+bool proxy_members_take_switch(struct proxy_members *members);
 
 /* Returns the best member that is neither down nor in the set `excluded`, or NULL. */
 struct proxy_member *proxy_members_choose(struct proxy_members *members, uint64_t excluded);
