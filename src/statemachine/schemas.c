@@ -3,6 +3,7 @@
 #include "base/equal.h"
 #include "omap/omap.h"
 #include "statemachine/key_visitor.h"
+#include "statemachine/table_rows.h"
 
 static bool schema_read(const struct omap_item *item, struct sm_schema *ret)
 {
@@ -12,12 +13,7 @@ static bool schema_read(const struct omap_item *item, struct sm_schema *ret)
         return false;
     }
     omap_item_read(item, &entry);
-    *ret = (struct sm_schema){.prefix = entry.key,
-                              .text = entry.value,
-                              .format = (enum sm_schema_format)entry.flags,
-                              .create_index = entry.create_index,
-                              .modify_index = entry.modify_index};
-    return true;
+    return sm_schema_row_read(&entry, ret);
 }
 
 const char *sm_schema_format_name(enum sm_schema_format format)

@@ -15,13 +15,7 @@
 #include "statemachine/tombstones.h"
 #include "statemachine/versions/store.h"
 
-/* The maps use the fields of struct omap_entry as follows. `flags` is the expiry in cluster time (0:
- * never).
- *    locks     key -> session ID; create_index: the acquisition; no expiry; flags: 1 if protected
- *    delays    key -> nothing; the lock cannot be acquired until the expiry
- *    sessions  ID -> record; create_index, modify_index: the creation; lock_index: the last renewal
- *    tokens    idempotency key -> fingerprint, result and client; lock_index: the size of the client
- *    ttls      key -> nothing; create_index, modify_index: the write that set the TTL; lock_index: TTL in ms */
+/* table_rows.h says how the maps use the fields of struct omap_entry. */
 struct sm {
     struct omap_heap heap;
     struct omap kv;
@@ -32,7 +26,7 @@ struct sm {
     struct omap ttls;
     struct omap queues;  /* see queue_rows.h */
     struct omap catalog; /* see catalog.c */
-    struct omap schemas; /* prefix -> schema; flags: 1 if the values are YAML */
+    struct omap schemas; /* prefix -> schema */
     struct registry registry;
     struct sm_tombstones tombstones;
     raft_index last_applied;

@@ -4,9 +4,8 @@
 #include "statemachine/catalog.h"
 #include "statemachine/journal/rows.h"
 #include "statemachine/levels.h"
-#include "statemachine/once.h"
 #include "statemachine/queue_rows.h"
-#include "statemachine/schemas.h"
+#include "statemachine/table_rows.h"
 #include "statemachine/versions/rows.h"
 
 static bool kv_is_legal(const struct omap_entry *entry)
@@ -16,49 +15,48 @@ static bool kv_is_legal(const struct omap_entry *entry)
 
 static bool tombstone_is_legal(const struct omap_entry *entry)
 {
-    return entry->value.size == 0 && entry->flags == 0 &&
-           entry->create_index == entry->modify_index && entry->lock_index <= entry->modify_index;
+    struct sm_tombstone_row tombstone;
+
+    return sm_tombstone_row_read(entry, &tombstone) &&
+           tombstone.prefix_index <= tombstone.delete_index;
 }
 
 /* sm_image_finish() verifies that the locked key exists. */
 static bool lock_is_legal(const struct omap_entry *entry)
 {
-    return entry->key.size > 0 && entry->value.size == RK_UUID_SIZE && entry->flags <= 1 &&
-           entry->create_index == entry->modify_index && entry->lock_index == 0;
+    struct sm_lock_row lock;
+
+    return sm_lock_row_read(entry, &lock) && lock.key.size > 0;
 }
 
 static bool delay_is_legal(const struct omap_entry *entry)
 {
-    return entry->key.size > 0 && entry->value.size == 0 && entry->flags > 0 &&
-           entry->create_index == entry->modify_index && entry->lock_index == 0;
+    struct sm_delay_row delay;
+
+    return sm_delay_row_read(entry, &delay) && delay.key.size > 0 && delay.ends_ms > 0;
 }
 
 static bool session_is_legal(const struct omap_entry *entry)
 {
+    struct sm_session_row session;
     struct session_record record;
 
-    return entry->key.size == RK_UUID_SIZE && entry->lock_index >= entry->modify_index &&
-           session_record_decode(entry->value, &record) == RK_OK &&
-           ((record.ttl_ms > 0) == (entry->flags > 0) || entry->flags == SM_SESSION_OVERDUE);
+    return sm_session_row_read(entry, &session) && session.renew_index >= session.modify_index &&
+           session_record_decode(session.record, &record) == RK_OK &&
+           ((record.ttl_ms > 0) == (session.ends_ms > 0) || session.ends_ms == SM_SESSION_OVERDUE);
 }
 
-/* The value is a request fingerprint followed by an encoded result and, optionally, the client. */
 static bool token_is_legal(const struct omap_entry *entry)
 {
-    enum { FINGERPRINT_SIZE = 16 };
+    struct sm_once_row once;
     struct sm_result result;
 
-    if (entry->key.size == 0 || entry->key.size > SM_TOKEN_SIZE_MAX || entry->flags == 0 ||
-        (entry->lock_index != 0 && entry->lock_index != SM_ONCE_CLIENT_SIZE) ||
-        entry->value.size < FINGERPRINT_SIZE + entry->lock_index) {
+    if (!sm_once_row_read(entry, &once) || once.key.size == 0 ||
+        once.key.size > SM_TOKEN_SIZE_MAX || once.ends_ms == 0) {
         return false;
     }
     sm_result_init(&result);
-    const bool is_result =
-        sm_result_decode((struct rk_bytes){.data = entry->value.data + FINGERPRINT_SIZE,
-                                           .size = entry->value.size - FINGERPRINT_SIZE -
-                                                   (uint32_t)entry->lock_index},
-                         &result) == RK_OK;
+    const bool is_result = sm_result_decode(once.result, &result) == RK_OK;
     sm_result_done(&result);
     return is_result;
 }
@@ -66,16 +64,19 @@ static bool token_is_legal(const struct omap_entry *entry)
 /* sm_image_finish() verifies that the key exists. */
 static bool ttl_is_legal(const struct omap_entry *entry)
 {
-    return entry->key.size > 0 && entry->value.size == 0 && entry->flags > 0 &&
-           entry->create_index == entry->modify_index && entry->lock_index > 0 &&
-           entry->lock_index <= SM_KEY_TTL_MS_MAX;
+    struct sm_ttl_row ttl;
+
+    return sm_ttl_row_read(entry, &ttl) && ttl.key.size > 0 && ttl.ends_ms > 0 && ttl.ttl_ms > 0 &&
+           ttl.ttl_ms <= SM_KEY_TTL_MS_MAX;
 }
 
 static bool schema_is_legal(const struct omap_entry *entry)
 {
-    return entry->key.size > 0 && entry->key.size <= SM_SCHEMA_PREFIX_SIZE_MAX &&
-           entry->value.size > 0 && entry->value.size <= SM_SCHEMA_SIZE_MAX &&
-           entry->flags < SM_SCHEMA_FORMATS_COUNT && entry->lock_index == 0;
+    struct sm_schema schema;
+
+    return sm_schema_row_read(entry, &schema) && schema.prefix.size > 0 &&
+           schema.prefix.size <= SM_SCHEMA_PREFIX_SIZE_MAX && schema.text.size > 0 &&
+           schema.text.size <= SM_SCHEMA_SIZE_MAX;
 }
 
 static void feature_level_append(struct rk_buf *buf, const struct sm_root *root)
