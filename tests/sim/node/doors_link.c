@@ -472,6 +472,15 @@ static void on_firewall_look(struct world *world, struct host *host, void *conte
     rpc_release(rpc);
 }
 
+/* The network can delay a refusal beyond the request's timeout, which then ends the attempt to connect. */
+static void connection_fail(struct world *world, struct rpc *rpc, bool is_refused)
+{
+    const uint64_t delay_us = net_delay_us(world);
+
+    rpc->is_refused = is_refused && delay_us <= rpc->timeout_us;
+    fail_after(rpc, rk_min_u64(delay_us, rpc->timeout_us), RK_NOT_FOUND);
+}
+
 static void send(struct world *world, struct rpc *rpc, enum link_class class, uint64_t timeout_us)
 {
     /* An old connection, or a new one? With a new one nothing leaves before the other end is there. */
@@ -480,13 +489,8 @@ static void send(struct world *world, struct rpc *rpc, enum link_class class, ui
     if (is_monitor(rpc) && rpc->to != NULL && !rpc->to->is_running) {
         rpc->is_sent = !rpc->is_sent;
     }
-    if (rpc->to == NULL) {
-        fail_after(rpc, net_delay_us(world), RK_NOT_FOUND);
-        return;
-    }
-    if (world->is_firewalled[rpc->from->number][rpc->to->number]) {
-        rpc->is_refused = true;
-        fail_after(rpc, net_delay_us(world), RK_NOT_FOUND);
+    if (rpc->to == NULL || world->is_firewalled[rpc->from->number][rpc->to->number]) {
+        connection_fail(world, rpc, rpc->to != NULL);
         return;
     }
     if (is_monitor(rpc)) {

@@ -209,7 +209,8 @@ static void disk_full(struct world *world, struct host *host)
     world_at(world, world->now_us + draw_time_us(world, 200, 3000), on_space, host, NULL, 0);
 }
 
-/* Every voter is there, with all that it promised. */
+/* Every voter is there, with all that it promised. One that has no entry on disk would restart without a configuration,
+ * and so without a vote. */
 static bool is_whole(const struct world *world, const struct raft_config *config)
 {
     uint32_t voters = 0;
@@ -218,7 +219,7 @@ static bool is_whole(const struct world *world, const struct raft_config *config
         const struct host *host = &world->hosts[i];
         for (uint32_t j = 0; j < config->voters_count; j++) {
             voters += host->is_running && host->node->context.standing == STANDING_MEMBER &&
-                      host->node->context.id == config->voters[j];
+                      host->durable.last > 0 && host->node->context.id == config->voters[j];
         }
     }
     return config->old_voters_count == 0 && voters == config->voters_count && voters >= 3;
