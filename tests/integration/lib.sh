@@ -49,6 +49,14 @@ input_has() {
     [ "$(grep -c "$@")" -gt 0 ]
 }
 
+# byte_flip FILE OFFSET. Writing a fixed byte would sometimes change nothing.
+byte_flip() {
+    local byte
+    byte=$(od -An -tu1 -j "$2" -N 1 "$1")
+    [ -n "$byte" ] || fail "$1 has no byte at $2"
+    printf '%b' "\\x$(printf %02x $((byte ^ 255)))" | dd of="$1" bs=1 seek="$2" conv=notrunc status=none || fail "cannot damage $1"
+}
+
 is_benchmark() {
     [ -n "${RK_BENCH:-}" ]
 }

@@ -115,7 +115,7 @@ day_set $((9 * 365 + 7))
 wait_for 30 "the warning" finds certificate-expiring
 day_set $((9 * 365 + 9))
 is_unready() {
-    curl -s "http://$NET.3:8500/readyz" | grep -q 'certificate for clients has expired'
+    curl -s "http://$NET.3:8500/readyz" | input_has 'certificate for clients has expired'
 }
 wait_for 30 "n3 to be unready" is_unready
 follow certificate-expired

@@ -41,7 +41,7 @@ id() {
 # has_check NODE [ID]
 # shellcheck disable=SC2317
 has_check() {
-    fetch 1 "/v1/health/node/$1" --cacert m1/ca.pem -H "X-Consul-Token: $root" | grep -q "${2:-_raftkv_proxy}"
+    fetch 1 "/v1/health/node/$1" --cacert m1/ca.pem -H "X-Consul-Token: $root" | input_has "${2:-_raftkv_proxy}"
 }
 
 # check_put NAME: registers or renews the check of a proxy on another machine.
@@ -168,7 +168,7 @@ refused 'host-prefix' pipe m6 builder --host-prefix=
 refused 'host-prefix' pipe m6 builder --host-prefix=10.
 refused 'sage' invite 3 --host-prefix=n
 refused 'does not apply' pipe m6 builder --host-prefix=n --node n6
-pipe m6 builder --host-prefix=n | grep -q 'such as this one' || fail "cannot prepare the image"
+pipe m6 builder --host-prefix=n | input_has 'such as this one' || fail "cannot prepare the image"
 via 6 403 PUT session/create
 at "$root" 200 GET acl/policies
 policy=$(jq -r '.[] | select(.Name | startswith("raftkv-machines-")) | .ID' <<<"$BODY")
@@ -208,7 +208,7 @@ at "$root" 200 PUT acl/token -d "{\"Policies\": [{\"Name\": \"all\"}, {\"ID\": \
 at "$(jq -r .SecretID <<<"$BODY")" 200 PUT "session/destroy/${foreign[0]}"
 
 note "a machine leaves its group, and an edited policy is not used again"
-pipe m6 builder '' | grep -q 'is builder in the catalog' || fail "the machine has not got its host name"
+pipe m6 builder '' | input_has 'is builder in the catalog' || fail "the machine has not got its host name"
 at "$root" 200 GET "acl/policy/$policy"
 at "$root" 200 PUT "acl/policy/$policy" -d "$(jq '{Name, Rules: ""}' <<<"$BODY")"
 refused 'has been changed' pipe m9 builder --host-prefix=n

@@ -54,7 +54,7 @@ grep -qx 'max-value-size = 64KiB' m3/raftkv.conf && grep -qx 'trusted-proxies = 
 accessor=$(on m1 acl token list --json | jq -r '.[] | select(.Description | test("Invitation of n3")).AccessorID')
 on m1 acl token delete "$accessor" || fail "no token for n3"
 joins_again() {
-    raftkv cluster join --dir m3 <invitation3 | grep -q 'already a member'
+    raftkv cluster join --dir m3 <invitation3 | input_has 'already a member'
 }
 wait_for 30 "join with a used invitation" joins_again
 

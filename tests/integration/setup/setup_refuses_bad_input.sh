@@ -206,8 +206,8 @@ on m1 member remove n3 || fail "remove"
 
 note "a renewal needs no quorum"
 machine_kill m2
-invite 1 --renew --days 9 | raftkv cluster join --dir m1 | grep -q 'new certificate' || fail "--renew"
-invite 1 --renew --days 3650 | raftkv cluster join --dir m1 --timeout "$((20 * SLOW))s" | grep -q 'new certificate' ||
+invite 1 --renew --days 9 | raftkv cluster join --dir m1 | input_has 'new certificate' || fail "--renew"
+invite 1 --renew --days 3650 | raftkv cluster join --dir m1 --timeout "$((20 * SLOW))s" | input_has 'new certificate' ||
     fail "a certificate that would outlive the CA"
 before=$(cksum m1/node.pem)
 refused 'older than the certificate' join_with renewal m1

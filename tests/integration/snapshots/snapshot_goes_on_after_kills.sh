@@ -64,7 +64,7 @@ node_start "$away"
 wait_for 20 "some of the file at node $away" some_arrived "$away"
 node_kill "$away"
 part=$(find "$WORK/d$away/snapshots" -name 'received-*.part')
-printf 'X' | dd of="$part" bs=1 seek=700000 conv=notrunc 2>"$WORK/dd" || fail "dd: $(cat "$WORK/dd")"
+byte_flip "$part" 700000
 node_start "$away"
 wait_for 40 "node $away finds the damage" log_says "$away" event=not_received
 wait_for 60 "node $away ready" node_is_ready "$away"

@@ -50,7 +50,7 @@ inspects
 
 # Corruption is reported with its location.
 for file in "$WORK"/d1/snapshots/snap-*.rks; do :; done
-printf 'X' | dd of="$file" bs=1 seek=100 conv=notrunc status=none
+byte_flip "$file" 100
 inspects
 [ "$(of '.snapshots[-1].whole')" = false ] || fail "a damaged snapshot is called whole"
 "$RAFTKV" inspect --data-dir "$WORK" 2>"$WORK/err" && fail "no data directory was inspected"
