@@ -133,6 +133,17 @@ def test_import_falls_back_if_the_response_would_be_too_large() -> None:
     assert keys.keys() <= live().keys()
 
 
+def test_import_that_changes_only_flags_can_be_undone() -> None:
+    keys = folder("shop", "same", 3)
+    load(keys)
+    before = state()
+    flagged = [entry | {"flags": 7} for entry in json.loads(file_of(keys))]
+    done = raftkv("kv", "import", stdin=json.dumps(flagged))
+    assert {flags for _, flags in state().values()} == {7}
+    undo(done)
+    assert state() == before
+
+
 def test_undo_names_the_narrowest_scope() -> None:
     store({"a/b/x": "old", "a/bc": "old", "other": "old"})
     before = state()

@@ -113,6 +113,19 @@ START_TEST(stopped_proxy_takes_nothing_out_until_its_machine_dies)
 }
 END_TEST
 
+START_TEST(instance_that_changed_without_its_proxy_outlasts_an_outage)
+{
+    machine_start(HERE "boot a.");
+    pass_ms(600000);
+    ck_assert_uint_eq(
+        put("/v1/agent/service/register?node=h", "{\"Name\":\"web\",\"ID\":\"a\",\"Port\":81}")
+            ->status,
+        200);
+    machine_dies_and_its_address_answers();
+    ck_assert(offered() == 1 && get_has(PASSING, "\"ID\":\"a\""));
+}
+END_TEST
+
 START_TEST(first_proxy_of_a_machine_leaves_its_instances_alone)
 {
     machine_start(HERE "boot a.");
@@ -303,6 +316,7 @@ TEST_SUITE(dead_machines)
     tcase_add_test(tcase, successor_revives_none_even_after_its_own_reboot);
     tcase_add_test(tcase, registration_revives_one_instance_and_keeps_its_other_checks);
     tcase_add_test(tcase, stopped_proxy_takes_nothing_out_until_its_machine_dies);
+    tcase_add_test(tcase, instance_that_changed_without_its_proxy_outlasts_an_outage);
     tcase_add_test(tcase, first_proxy_of_a_machine_leaves_its_instances_alone);
     tcase_add_loop_test(tcase, only_another_boot_at_the_same_address_is_a_successor, 0, 14);
     tcase_add_test(tcase, instances_of_a_former_name_outlast_a_reboot);
