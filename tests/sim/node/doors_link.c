@@ -339,6 +339,9 @@ static void send_once(struct world *world, struct rpc *rpc, enum link_class clas
         at_us = at_us > *ordered_us ? at_us : *ordered_us;
         *ordered_us = at_us;
     }
+    if (strcmp(rpc->path, "/raft/timeout-now") == 0) {
+        world->timeout_now_us = rk_max_u64(world->timeout_now_us, at_us);
+    }
     rpc->references++;
     world_at(world, at_us, on_request, NULL, rpc, is_repeat);
 }

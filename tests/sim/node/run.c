@@ -559,6 +559,10 @@ static bool heal(struct world *world)
     thaw(world);
     faults_heal(world);
     run_until(world, world->stall_until_us > world->now_us ? world->stall_until_us : world->now_us);
+    /* Such a request can be seconds late, and would start an election in a later phase. */
+    if (world->timeout_now_us > world->now_us) {
+        run_until(world, world->timeout_now_us);
+    }
     if (is_formation_stuck(world)) {
         run_until(world, world->now_us + HEAL_TIMEOUTS * timeout_us + slowness_us(world));
         if (world->committed_last == 0) {

@@ -476,6 +476,7 @@ struct world {
     struct sim_heap heap; /* for allocations that belong to no host */
     uint64_t now_us;
     uint64_t stall_until_us; /* completion time of the slowest disk job */
+    uint64_t timeout_now_us; /* when the last request to take over the leadership arrives */
     bool is_healing;         /* fault injection has stopped */
     bool is_quiet;           /* the workload has stopped too */
     bool is_over;            /* hosts are no longer restarted */
