@@ -29,19 +29,17 @@ export async function deletionView(key, entry) {
 /** @param {string} folder ends with a slash */
 export async function deleteFolder(folder) {
   const scope = { key: folder, isPrefix: true };
-  const survey = async () => ({ ...await listTree(folder), locks: await readBreakableLocks(scope) });
-  const { names, next, locks } = await survey();
+  const { names, next, index } = await listTree(folder);
+  const locks = await readBreakableLocks(scope);
   if (names.length === 0 || next) {
     throw new Error(next ? `The folder has more than ${number(names.length)} keys. Use raftkv kv delete --recurse.` : 'The folder has no keys that your token can see.');
   }
   const [undo, preview] = await Promise.all([undoView(names), tryPreview(scope, names.map((Key) => ({ Key, Delete: true })))]);
   const message = messageField();
-  const [knownNames, knownLocks] = [new Set(names), new Set(locks.map(({ Key }) => Key))];
   // A recursive delete has no check-and-set.
   const submit = () => confirmBreak(async (query) => {
-    const now = await survey();
-    if (now.next || !now.names.every((name) => knownNames.has(name)) || !now.locks.every(({ Key }) => knownLocks.has(Key))) {
-      throw new Error('Nothing was deleted: the folder has new keys or locks. Close this dialog and try again.');
+    if ((await listTree(folder)).index !== index) {
+      throw new Error('Nothing was deleted: the folder has changed since the preview. Close this dialog and try again.');
     }
     return send('DELETE', `${pathOf(folder)}?recurse${query && `&${query}`}`, undefined, message.value);
   });

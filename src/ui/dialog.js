@@ -136,10 +136,10 @@ export async function askToken(reason = '') {
   offerSignOn(field);
   if (await ask(TOKEN_TITLE, text, 'Use token', field)) {
     const secret = field.value.trim();
-    if (token.get() && !secret) {
-      signOut();
-    } else {
+    if (secret || !token.get()) {
       useToken(secret);
+    } else if (!reason) { // a prompt that opened by itself may get an Enter that was meant for the editor
+      signOut();
     }
     wasTokenAsked = !secret;
   }

@@ -108,7 +108,7 @@ function onStatus(node) {
   checkToken(node, (error) => {
     clearPage();
     explain(error);
-  });
+  }, clearPage);
   if (!shown.isBusy) {
     refresh(node);
   }
@@ -171,13 +171,13 @@ function redraw(keepsEdit = true) {
 }
 
 /** Removes all that was read with the earlier permissions, without waiting for a request that may fail. */
-function clearPage() {
+function clearPage(keepsEdit = true) {
   Object.assign(secrets, { prefixes: null, areRevealed: false });
   closeDialogs();
   showWarning(null);
   forgetFreezes();
   stopFollowing();
-  redraw(Boolean(token.get()));
+  redraw(keepsEdit);
 }
 
 addEventListener('hashchange', async () => {
@@ -191,7 +191,7 @@ addEventListener('hashchange', async () => {
 });
 addEventListener('tokenchange', () => {
   offerSignOut();
-  clearPage();
+  clearPage(Boolean(token.get()));
 });
 addEventListener('secretschange', () => redraw());
 addEventListener('beforeunload', (event) => hasUnsaved() && event.preventDefault());

@@ -1,6 +1,6 @@
 // Changes one setting of an app, in a layer that the user chooses.
 import { hasStatus, isDenied, read, write } from './api.js';
-import { appPath, namesOf, readOptional, readUsers } from './app_data.js';
+import { appPath, isActive, namesOf, readOptional, readUsers } from './app_data.js';
 import { conflictView } from './conflict.js';
 import { explain, openDialog, STAY_OPEN, toast } from './dialog.js';
 import { div, h, labelled, notice, span } from './dom.js';
@@ -236,6 +236,7 @@ async function edit(app, setting) {
       isBoolean(setting) ? 'Write true or false. ' : 'Text that is not JSON is a string. ', 'null removes the setting from the layer.')),
     h('fieldset', { class: 'targets' }, h('legend', {}, 'Save it in'), ...targets.map((target, at) => targetView(target, radios[at], setting))),
     choice, conflict,
+    (app.Deferred || isActive(app.Rollout)) && h('p', { class: 'muted' }, 'This is the stable value. The layers may already have a newer one, which Review shows.'),
     first && first.users > 1 && notice('warn', `${app.Name} has no layer of its own that can override this setting here.`));
   value.select();
   if (await isSaved) {

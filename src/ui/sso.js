@@ -2,6 +2,7 @@
 import { hasCode, request } from './api.js';
 
 const PENDING_ITEM = 'raftkv-login';
+const ACCESSOR_ITEM = 'raftkv-login-accessor';
 
 /** @param {string} step @param {object} body */
 const post = async (step, body) => (await request(`acl/oidc/${step}`, { method: 'POST', body: JSON.stringify(body) })).json();
@@ -10,13 +11,13 @@ const post = async (step, body) => (await request(`acl/oidc/${step}`, { method: 
 export const listMethods = async () => (await request('internal/ui/oidc-auth-methods')).json();
 
 /**
- * Deletes the token if a login created it. Any other token may have more users.
+ * Deletes the token if this tab's login created it. Any other token may have more users.
  * @param {string} secret
  */
 export async function endLogin(secret) {
   const headers = { 'X-Consul-Token': secret };
   try {
-    if ((await (await request('acl/token/self?stale', { headers })).json()).AuthMethod) {
+    if ((await (await request('acl/token/self?stale', { headers })).json()).AccessorID === sessionStorage.getItem(ACCESSOR_ITEM)) {
       await request('acl/logout', { method: 'POST', headers });
     }
   } catch (error) {
@@ -45,6 +46,7 @@ export async function finishLogin(query) {
   if (!query.has('code')) {
     throw new Error(['The provider refused the login', query.get('error'), query.get('error_description')].filter(Boolean).join(': '));
   }
-  const { SecretID } = await post('callback', { ...proof, State: state, Code: query.get('code'), Issuer: query.get('iss') });
+  const { SecretID, AccessorID } = await post('callback', { ...proof, State: state, Code: query.get('code'), Issuer: query.get('iss') });
+  sessionStorage.setItem(ACCESSOR_ITEM, AccessorID);
   return { secret: SecretID, fragment };
 }

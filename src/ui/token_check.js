@@ -1,15 +1,16 @@
-// Notices that the tab's token has been deleted or has expired, also while the open section has nothing to reload.
+// Notices that the tab's token has been changed or deleted, or has expired, also while the open section has nothing to reload.
 import { hasCode, read, token } from './api.js';
 
-let checked = { secret: '', applied: -1, canExpire: false, isGone: false };
+let checked = { secret: '', applied: -1, index: 0, canExpire: false, isGone: false };
 let isChecking = false;
 
 /**
  * Calls `onGone` once when the cluster stops knowing the token. Another request's error would not prove that, because
  * the read of any deleted token has the same code.
  * @param {NodeStatus} node @param {(error: unknown) => void} onGone
+ * @param {() => void} onChanged Listings omit what a narrowed token may not read, so no request would fail.
  */
-export async function checkToken({ last_applied: applied }, onGone) {
+export async function checkToken({ last_applied: applied }, onGone, onChanged) {
   const secret = token.get();
   const isSame = secret === checked.secret;
   if (!secret || isChecking || (isSame && applied === checked.applied && !checked.canExpire)) {
@@ -17,12 +18,16 @@ export async function checkToken({ last_applied: applied }, onGone) {
   }
   isChecking = true;
   try {
-    const { ExpirationTime } = await (await read('acl/token/self')).json();
-    checked = { secret, applied, canExpire: Boolean(ExpirationTime), isGone: false };
+    const { ExpirationTime, ModifyIndex: index } = await (await read('acl/token/self')).json();
+    const hasChanged = isSame && checked.index > 0 && index > checked.index;
+    checked = { secret, applied, index, canExpire: Boolean(ExpirationTime), isGone: false };
+    if (hasChanged) {
+      onChanged();
+    }
   } catch (error) {
     if (hasCode(error, 'token-not-found') && secret === token.get()) {
       const wasGone = isSame && checked.isGone;
-      checked = { secret, applied, canExpire: false, isGone: true };
+      checked = { secret, applied, index: 0, canExpire: false, isGone: true };
       if (!wasGone) {
         onGone(error);
       }

@@ -60,6 +60,13 @@ exports['a folder is deleted after a preview, without its neighbours or keys tha
   await page.click('dialog button', 'Cancel');
   await page.click('button', 'Delete folder');
   await page.sees('dialog', '3 keys to delete');
+  await node.put('kv/doomed/a', 'newer');
+  await page.click('dialog button', 'Delete');
+  await page.sees('dialog .notice.bad', 'Nothing was deleted');
+  await page.click('dialog button', 'Cancel');
+  await page.click('button', 'Delete folder');
+  await page.sees('dialog', '3 keys to delete');
+  await node.put('kv/elsewhere', 'x');
   await page.type('dialog input', 'Tidy up');
   await page.click('dialog button', 'Delete');
   await page.sees('.foot', 'This folder is empty');

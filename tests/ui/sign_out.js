@@ -82,6 +82,10 @@ exports['a deleted token closes the dialog and hides the edit, which another tok
   await page.sees('dialog .diff');
   await node.call('DELETE', `acl/token/${token.AccessorID}`);
   await forgets(page);
+  await page.sees('dialog input[type=password]');
+  await page.press('Enter');
+  await page.misses('dialog');
+  await page.click('#token');
   await enter(page, manager);
   await page.sees('.reveal', 'Reveal');
   assert(!await hasMarker(page));
@@ -105,6 +109,17 @@ for (const fragment of ['apps?app=shop', 'services', 'locks', 'changes', 'nodes?
 exports['a token that loses its permission loses the open value'] = async ({ page }) => {
   const { node, token } = await editSecret(page);
   await node.put(`acl/token/${token.AccessorID}`, { Description: 'narrowed', Policies: [] });
+  await forgets(page);
+};
+
+exports['a narrowed token empties a list that is only filtered'] = async ({ page }) => {
+  const { node, token } = await signIn(page, 'changes');
+  await node.put('acl/policy', { Name: 'other', Rules: 'key_prefix "other/" { policy = "read" }' });
+  await node.put('kv/other/a', 'visible');
+  await page.sees('main', 'other/a');
+  await page.sees('main', MARKER);
+  await until('the token is checked', () => page.requests.some((url) => url.includes('token/self')));
+  await node.put(`acl/token/${token.AccessorID}`, { Description: 'narrowed', Policies: [{ Name: 'other' }] });
   await forgets(page);
 };
 
