@@ -71,7 +71,8 @@ def keys() -> Iterator[Case]:
                     "kv/busy?history", "kv/busy?history&limit=5", "kv/many/1/1?at=$first",
                     "kv/many/?history&recurse&limit=10", "kv/many/?recurse&at=$first&limit=10",
                     "kv/?keys&separator=/", "history/config", "locks", "schemas", "schema/few/",
-                    "secret-prefixes", "locks?unheld", "du/", "quota")
+                    "secret-prefixes", "locks?unheld", "du/")
+    yield Case("GET quota", before=[step("PUT quota/limited/", {"MaxKeys": 10})])
     for tree in "few/", "many/":
         yield from gets(f"kv/{tree}?recurse", f"kv/{tree}?keys", f"kv/{tree}?recurse&at=$first",
                         f"kv/{tree}?history&recurse", f"history/revert/{tree}?recurse&to=$first")
@@ -279,6 +280,7 @@ def back_up(server: Server) -> None:
 
 
 def cluster() -> Iterator[Case]:
+    yield from gets("log?limit=10", "dns/service/web", "dns/service/wide")
     yield from gets("/", "/ui/", "/openapi.yaml", "/healthz", "/readyz", "/metrics", "agent/metrics",
                     "agent/self", "agent/members", "agent/version", "status/leader", "status/peers",
                     "status/node", "status/stages", "status/clients", "status/settings",
