@@ -77,13 +77,14 @@ class Page {
   }
 
   // A refresh can move or replace the element between the measurement and the click. A click that misses is discarded and repeated.
+  // The page learns a frame late that a dialog has closed, and until then the button that opened it does nothing.
   click(selector, text = '') {
     return until(`${selector} with "${text}" to click`, async () => {
       const place = await this.evaluate(`{
         const element = ${find(selector, text)};
         element.scrollIntoView({ block: 'center' });
         const box = element.getClientRects()[0], x = box.x + box.width / 2, y = box.y + box.height / 2;
-        window.aim = element.contains(document.elementFromPoint(x, y)) && { element, x, y };
+        window.aim = !document.querySelector('dialog:not([open])') && element.contains(document.elementFromPoint(x, y)) && { element, x, y };
         window.onAim ??= (event) => {
           if (window.aim && window.aim.element.contains(event.target)) {
             window.aim = false;
