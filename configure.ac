@@ -1,5 +1,5 @@
 AC_PREREQ([2.71])
-AC_INIT([raftkv], [0.9.0])
+AC_INIT([raftkv], [0.10.0])
 AC_CONFIG_SRCDIR([src/raft/types.h])
 AC_CONFIG_AUX_DIR([build-aux])
 AC_CONFIG_HEADERS([config.h])

@@ -1,9 +1,9 @@
 # A Debian 12 image with raftkvd and raftkv. Build it from the top of the source tree:
-#   docker build -f deploy/Dockerfile -t raftkv:0.9.0 .
-#   buildah build --format docker -f deploy/Dockerfile -t raftkv:0.9.0 .
-# /opt/raftkv holds a client for any other image: COPY --from=raftkv:0.9.0 /opt/raftkv /opt/raftkv
+#   docker build -f deploy/Dockerfile -t raftkv:0.10.0 .
+#   buildah build --format docker -f deploy/Dockerfile -t raftkv:0.10.0 .
+# /opt/raftkv holds a client for any other image: COPY --from=raftkv:0.10.0 /opt/raftkv /opt/raftkv
 # To run one node without TLS and ACLs (compose.yaml runs three):
-#   docker run -d -v raftkv:/var/lib/raftkv -p 127.0.0.1:8500:8500 raftkv:0.9.0 --insecure
+#   docker run -d -v raftkv:/var/lib/raftkv -p 127.0.0.1:8500:8500 raftkv:0.10.0 --insecure
 FROM debian:12-slim AS build
 RUN apt-get update \
     && apt-get install -y --no-install-recommends \

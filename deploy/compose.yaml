@@ -4,7 +4,7 @@
 name: raftkv
 
 x-node: &node
-  image: raftkv:0.9.0
+  image: raftkv:0.10.0
   # The n1 service builds the image. Never pull it: a registry image with this name is not from this project.
   pull_policy: never
   # Also restarts the node after the host reboots.

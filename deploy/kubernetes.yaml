@@ -98,7 +98,7 @@ spec:
             matchLabels: {app: "raftkv"}
       containers:
         - name: raftkvd
-          image: raftkv:0.9.0
+          image: raftkv:0.10.0
           imagePullPolicy: IfNotPresent
           env:
             - name: POD_NAME

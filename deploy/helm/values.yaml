@@ -2,7 +2,7 @@
 members: 3
 
 # Build the image from deploy/Dockerfile.
-image: raftkv:0.9.0
+image: raftkv:0.10.0
 imagePullSecrets: []
 
 # Each of these names a Secret in the release's namespace, and enables the feature. The chart generates no keys, so
