@@ -7,7 +7,7 @@
 #   asan      also clang and its sanitizers, for scripts/asan.sh
 #   clients   also the third-party programs that make check-clients and make check-openapi run
 #   generators  also Java, Maven, npm and venv, for make check-generators
-#   bench     also etcd, unbound, valgrind and the load generators
+#   bench     also unbound, valgrind and the load generators; the benchmarks need Go 1.27 too
 #   ci        also the clients, MkDocs, ccache, clang, pip and the linters
 set -eu
 . "$(dirname "$0")/lib.sh"
@@ -28,7 +28,7 @@ ci='ccache xz-utils zsh fish clang-tidy flake8 mypy eslint node-v8-compile-cache
     python3-wheel'
 clients='knot-dnsutils dnsmasq-base gunicorn haproxy nginx patroni python3-gevent python3-jsonschema
     python3-prometheus-client python3-venv redis-server uwsgi-core uwsgi-plugin-python3'
-bench='etcd-client etcd-server golang-go golang-etcd-server-dev unbound dnsperf wrk valgrind nftables time'
+bench='unbound dnsperf wrk valgrind nftables time'
 generators='python3-jsonschema python3-venv'
 # These tests need npm, Java and Maven. Use an existing installation if there is one.
 command -v npm >/dev/null || clients="$clients nodejs npm" generators="$generators nodejs npm"
@@ -83,8 +83,7 @@ server_disable() {
 servers=
 for package in $missing; do
     case $package in
-    haproxy | nginx | patroni | prometheus | unbound | etcd-server) servers="$servers ${package%-server}" ;;
-    redis-server) servers="$servers $package" ;;
+    haproxy | nginx | patroni | prometheus | unbound | redis-server) servers="$servers $package" ;;
     esac
 done
 [ -z "$servers" ] || servers_hold_back

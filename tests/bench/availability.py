@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Measures what the clients of three nodes see during restarts, faults of the leader, and beside a careless
-client. docs/reference/performance.md describes the method. Needs root, nft and 18,000 file descriptors.
+client. README.md describes the method. Needs root, nft and 18,000 file descriptors.
 The exit status is 3 if RaftKV misses an aim."""
 import argparse
 import json
@@ -52,11 +52,9 @@ EVENTS = {  # name: title, and the aim of each run
     "uploads": ("Unfinished uploads", loses_nothing),
     "idempotency-keys": ("Too many idempotency keys", loses_nothing),
 }
-# By election timeout: RaftKV's defaults, and etcd's.
-ETCD_FLAGS = {400: ["--election-timeout=400", "--heartbeat-interval=50", "--pre-vote"], 1000: []}
-COLUMNS = ["event", "system", "election timeout ms", "runs", "requests", "failed reads",
-           "failed plain writes", "failed idempotent writes", "longest gap ms", "election ms",
-           "lock and check", "aim met"]
+ETCD_FLAGS = ["--election-timeout=400", "--heartbeat-interval=50"]  # RaftKV's defaults
+COLUMNS = ["Event", "System", "Requests", "Failed reads", "Failed plain writes", "Failed idempotent writes",
+           "Longest gap, ms", "Runs that met the aim"]
 
 
 def measure(system, program, event, *flags):
@@ -69,35 +67,27 @@ def measure(system, program, event, *flags):
 
 
 def times_cell(times_s):
-    if not times_s:
-        return "-"
     median = f"{statistics.median(times_s) * 1000:,.0f}"
     return median if len(times_s) == 1 else f"{median} ({max(times_s) * 1000:,.0f})"
 
 
-def row(system, timeout_ms, event, results):
+def row(system, event, results):
     title, aim = EVENTS[event]
     reads, writes, idempotent = map(sum, zip(*(each["failed"] for each in results)))
     has_resumed = all(each["has_resumed"] for each in results)
-    times = [times_cell([each["gap_s"] for each in results]) if has_resumed else "not resumed",
-             times_cell([each["election_s"] for each in results if each["election_s"]])]
-    requests = sum(each["requests"] for each in results)
-    first = [title, system, f"{timeout_ms:,}", len(results), f"{requests:,}", f"{reads:,}"]
+    gap = times_cell([each["gap_s"] for each in results]) if has_resumed else "not resumed"
+    first = [title, system, f"{sum(each['requests'] for each in results):,}", f"{reads:,}"]
     if system == "etcd":
-        return [*first, f"{writes + idempotent:,}", "-", *times, "-", "-"]
-    lost = " and ".join(sorted({name for each in results for name in each["lost"]}))
-    return [*first, f"{writes:,}", f"{idempotent:,}", *times, f"{lost} lost" if lost else "kept",
-            f"{sum(map(aim, results))} of {len(results)}"]
+        return [*first, f"{writes + idempotent:,}", "-", gap, "-"]
+    return [*first, f"{writes:,}", f"{idempotent:,}", gap, f"{sum(map(aim, results))} of {len(results)}"]
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--raftkvd", required=True, type=os.path.abspath)
     parser.add_argument("--events", nargs="+", choices=EVENTS, default=list(EVENTS))
-    parser.add_argument("--runs", type=int, default=9, help="of each restart and fault (default: 9)")
+    parser.add_argument("--runs", type=int, default=5, help="of each restart and fault (default: 5)")
     parser.add_argument("--etcd-runs", type=int, help="0 leaves out etcd (default: as --runs)")
-    parser.add_argument("--etcd-timeouts", type=int, nargs="+", choices=ETCD_FLAGS,
-                        default=list(ETCD_FLAGS), help="election timeouts in ms (default: both)")
     options = parser.parse_args()
     if options.etcd_runs is None:
         options.etcd_runs = options.runs
@@ -114,10 +104,10 @@ def main():
         results = [measure("RaftKV", options.raftkvd, event, f"--session-ttl-min={TTL_S}s")
                    for _ in range(options.runs if is_fault else 1)]
         are_aims_met &= all(map(EVENTS[event][1], results))
-        rows.append(row("RaftKV", 400, event, results))
-        for timeout in options.etcd_timeouts if is_fault and options.etcd_runs else []:
-            results = [measure("etcd", "etcd", event, *ETCD_FLAGS[timeout]) for _ in range(options.etcd_runs)]
-            rows.append(row("etcd", timeout, event, results))
+        rows.append(row("RaftKV", event, results))
+        if is_fault and options.etcd_runs:
+            results = [measure("etcd", "etcd", event, *ETCD_FLAGS) for _ in range(options.etcd_runs)]
+            rows.append(row("etcd", event, results))
     print("\n".join(table(COLUMNS, rows)))
     sys.exit(0 if are_aims_met else TARGET_MISSED)
 

@@ -24,12 +24,12 @@ import time
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from discovery_etcd import node_commands
 from harness.cases import check
 from harness.processes import cpu_s, free_port, resident_kib
 from harness.waiting import pause, wait_for
 from lookups import consul_command, raftkv_command
 from page import table
+from peers import etcd_commands
 from programs import environment_prepare, go_build, running
 
 SETTINGS = 50
@@ -210,7 +210,7 @@ def servers(build: str, work: str, reader: Reader) -> Iterator[Server]:
         yield raftkv(build, work, reader, os.environ["MHD_DIR"])
     port = free_port()
     if reader == STREAM:
-        yield Server("etcd", ETCD, port, node_commands(work, [f"http://127.0.0.1:{port}"])[0])
+        yield Server("etcd", ETCD, port, etcd_commands(work, [f"http://127.0.0.1:{port}"])[0])
     elif reader == LISTING and os.getenv("CONSUL"):
         command = consul_command(os.environ["CONSUL"], port, False)
         yield Server("Consul", reader, port, [*command, f"{work}/consul"])

@@ -1,4 +1,4 @@
-// etcd_leases: service instances at an etcd cluster, through its own Go client. Built like etcd_load.go.
+// etcd_leases: service instances at an etcd cluster, through its own Go client.
 //
 //	etcd_leases -leases N -conns N -register-ttl SECONDS URL...   grants leases 1 to N
 //	etcd_leases -leases N -conns N -rate PER_SECOND URL...        keeps them alive until its input ends
@@ -17,8 +17,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"go.etcd.io/etcd/clientv3"
-	pb "go.etcd.io/etcd/etcdserver/etcdserverpb"
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
 const registrars = 256

@@ -1,8 +1,6 @@
 #!/usr/bin/env python3
-"""Measures a contended lock on three nodes, beside the etcd on PATH. docs/reference/performance.md describes
-the method."""
+"""Measures a contended lock on three nodes, beside etcd. README.md describes the method."""
 import argparse
-import contextlib
 import json
 import os
 import resource
@@ -15,12 +13,12 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from typing import NamedTuple
 
-from cluster import Cluster, ask
-from discovery_etcd import leader_find, node_commands
+from cluster import ask
 from harness.cases import check
-from harness.processes import HOST, cpu_s, free_port
+from harness.processes import cpu_s
 from harness.waiting import pause, wait_for
 from page import table
+from peers import etcd_status, started, version
 from programs import environment_prepare, go_build, running
 from record import TARGET_MISSED
 
@@ -30,14 +28,6 @@ COST_RATIO_MAX = 1.5  # of a hand-over with MANY and with FEW contenders
 ENTRIES_MAX = 2.05  # a busy queue also needs an entry every few seconds, to let clients without `queue` in
 
 
-class Servers(NamedTuple):
-    addresses: list
-    processes: list
-    log_index: object  # a function
-    client_flags: list
-    lock_command: list  # up to the address
-
-
 class Turns(NamedTuple):
     per_s: float
     longest_wait_ms: float
@@ -45,26 +35,11 @@ class Turns(NamedTuple):
     cpu_us: float
 
 
-@contextlib.contextmanager
-def raftkv(build):
-    with Cluster(build) as cluster:
-        cluster.wait_for_catalog()
-        leader = cluster.nodes[cluster.leader]
-        yield Servers([node.client for node in cluster.nodes], cluster.nodes,
-                      lambda: leader.json("/v1/status/node")["last_applied"], [],
-                      [f"{build}/raftkv", "--addr"])
-
-
-@contextlib.contextmanager
-def etcd(_):
-    addresses = [f"{HOST}:{free_port()}" for _ in range(3)]
-    urls = [f"http://{address}" for address in addresses]
-    with tempfile.TemporaryDirectory(prefix="raftkv-bench-") as work, contextlib.ExitStack() as stack:
-        nodes = [stack.enter_context(running(command, stderr=subprocess.DEVNULL))
-                 for command in node_commands(work, urls)]
-        status = f"{urls[leader_find(urls)]}/v3/maintenance/status"
-        yield Servers(addresses, nodes, lambda: int(json.loads(ask("POST", status, b"{}")[1])["raftIndex"]),
-                      ["-etcd"], ["etcdctl", "--endpoints"])
+def log_index(servers):
+    if servers.system == "etcd":
+        return int(etcd_status(servers.leader)["raftIndex"])
+    stats = json.loads(ask("GET", f"http://{servers.leader}/v1/agent/self")[1])["Stats"]
+    return int(stats["raft"]["applied_index"])
 
 
 def clients(servers, options, count, hold_ms):
@@ -73,9 +48,9 @@ def clients(servers, options, count, hold_ms):
         print(file=generator.stdin, flush=True)
         line = generator.stdout.readline()
         check(line, "the contenders have failed")
-        return *map(int, line.split()), time.monotonic(), servers.log_index(), cpu_s(servers.processes)
+        return *map(int, line.split()), time.monotonic(), log_index(servers), cpu_s(servers.processes)
 
-    command = [options.generator, *servers.client_flags, f"-contenders={count}", f"-hold={hold_ms}ms"]
+    command = [options.generator, f"-system={servers.system}", f"-contenders={count}", f"-hold={hold_ms}ms"]
     with running(command + servers.addresses, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
                  text=True) as generator:
         wait_for("the first turns", lambda: sample()[0] >= count, 120, every_s=0.2)
@@ -90,10 +65,12 @@ def commands(servers, options):
     """Returns the commands per second. A contender starts its next command when the previous one exits."""
     def contend(number):
         while not is_over.is_set():
-            subprocess.run([*servers.lock_command, servers.addresses[number % 3], "lock", "job", "--",
+            subprocess.run([*program, servers.addresses[number % 3], "lock", "job", "--",
                             "sleep", str(HOLD_MS / 1000)], check=True, stdout=subprocess.DEVNULL)
             ended.append(number)
 
+    program = {"etcd": ["etcdctl", "--endpoints"],
+               "raftkv": [f"{options.build}/raftkv", "--addr"]}[servers.system]
     ended, is_over = [], threading.Event()
     with ThreadPoolExecutor(CONTENDERS) as pool:
         contenders = pool.map(contend, range(CONTENDERS))
@@ -110,12 +87,12 @@ def commands(servers, options):
 
 def measure(options, load, *arguments):
     """Returns the results of each round for RaftKV and for etcd. They take turns, on new clusters."""
-    results = {raftkv: [], etcd: []}
+    results = {"raftkv": [], "etcd": []}
     for _ in range(options.rounds):
         for system, rounds in results.items():
-            with system(options.build) as servers:
+            with started(system, options.build) as servers:
                 rounds.append(load(servers, options, *arguments))
-            print(system.__name__, load.__name__, *arguments, rounds[-1], file=sys.stderr)
+            print(system, load.__name__, *arguments, rounds[-1], file=sys.stderr)
     return results.values()
 
 
@@ -129,7 +106,7 @@ def report(options):
     ours, theirs = medians(options, CONTENDERS, HOLD_MS)
     our_commands, their_commands = map(statistics.median, measure(options, commands))
     few, many = medians(options, FEW, 0), medians(options, MANY, 0)
-    name = "etcd " + subprocess.check_output(["etcd", "--version"], text=True).split()[2]
+    name = "etcd " + version("etcd")
     print(f"The figures are medians of {options.rounds} measurements of {options.seconds} s each.\n")
     print(*table([f"{CONTENDERS} contenders that each hold the lock for {HOLD_MS} ms", "RaftKV", name], [
         ["Hand-overs per second", f"{ours.per_s:.1f}", f"{theirs.per_s:.1f}"],

@@ -1,7 +1,6 @@
-// locks_clients: contenders for one lock, at RaftKV over HTTP or at etcd through its own client's Mutex.
-// Built like etcd_load.go.
+// locks_clients: contenders for one lock, at RaftKV over HTTP, or at Consul or etcd through their Go clients.
 //
-//	locks_clients [-etcd] -key NAME -contenders N -hold DURATION HOST:PORT...
+//	locks_clients -system raftkv|consul|etcd -key NAME -contenders N -hold DURATION HOST:PORT...
 //
 // Each contender has its own session and connection, and asks again as soon as it has released the lock.
 // Each line of input is answered with the turns so far and the longest wait since the previous line, in ms.
@@ -22,14 +21,15 @@ import (
 	"sync"
 	"time"
 
-	"go.etcd.io/etcd/clientv3"
-	"go.etcd.io/etcd/clientv3/concurrency"
+	consul "github.com/hashicorp/consul/api"
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.etcd.io/etcd/client/v3/concurrency"
 )
 
 const sessionTTLSeconds = 600 // no renewal falls into a measurement
 
 var (
-	isEtcd     = flag.Bool("etcd", false, "the servers are etcd's")
+	system     = flag.String("system", "raftkv", "of the servers")
 	key        = flag.String("key", "lock", "name of the lock")
 	contenders = flag.Int("contenders", 50, "dealt out to the addresses")
 	hold       = flag.Duration("hold", 10*time.Millisecond, "length of a turn")
@@ -56,6 +56,16 @@ func etcdLock(address string) (acquire, release func()) {
 	must(err)
 	mutex := concurrency.NewMutex(session, *key)
 	return func() { must(mutex.Lock(context.Background())) }, func() { must(mutex.Unlock(context.Background())) }
+}
+
+func consulLock(address string) (acquire, release func()) {
+	client, err := consul.NewClient(&consul.Config{Address: address})
+	must(err)
+	session, _, err := client.Session().CreateNoChecks(&consul.SessionEntry{TTL: fmt.Sprint(sessionTTLSeconds, "s")}, nil)
+	must(err)
+	lock, err := client.LockOpts(&consul.LockOptions{Key: *key, Session: session})
+	must(err)
+	return func() { _, err := lock.Lock(nil); must(err) }, func() { must(lock.Unlock()) }
 }
 
 func raftkvLock(address string) (acquire, release func()) {
@@ -115,10 +125,8 @@ func main() {
 	if flag.NArg() == 0 {
 		log.Fatal("no address is given")
 	}
-	connect := raftkvLock
-	if *isEtcd {
-		connect = etcdLock
-	}
+	connect := map[string]func(string) (func(), func()){
+		"raftkv": raftkvLock, "consul": consulLock, "etcd": etcdLock}[*system]
 	tally.waitingSince = map[int]time.Time{}
 	start := make(chan struct{})
 	for number := 0; number < *contenders; number++ {

@@ -44,7 +44,6 @@ class Case(NamedTuple):
     clients: int = 32
     encoding: str = "identity"
     changing_size: int = 0  # of the service that changes during the measurement
-    rounds: int = 1  # the median is shown
 
 
 def lookup(size: int, note: str = "", **options: Any) -> Case:
@@ -52,8 +51,7 @@ def lookup(size: int, note: str = "", **options: Any) -> Case:
 
 
 CASES = [
-    lookup(10, rounds=7),  # the README quotes it
-    *(lookup(size) for size in SIZES[1:]),
+    *(lookup(size) for size in SIZES),
     lookup(1000, ", gzip", encoding="gzip"),
     *(lookup(size, ", changing", changing_size=size) for size in SIZES),
     lookup(1000, ", changing, gzip", changing_size=1000, encoding="gzip"),
@@ -201,11 +199,8 @@ def is_idle(server: Server) -> bool:
 
 
 def row(servers: list[Server], case: Case, seconds: int) -> list[str]:
-    rounds = [[measure(server, case, seconds) for server in servers] for _ in range(case.rounds)]
-    for ours, *_ in rounds:
-        check(ours.successes > 0 and ours.failures == 0, f"{case.name}: RaftKV failed: {ours}")
-    ours, *others = results = [sorted(runs, key=lambda run: run.rate)[case.rounds // 2]
-                               for runs in zip(*rounds)]
+    ours, *others = results = [measure(server, case, seconds) for server in servers]
+    check(ours.successes > 0 and ours.failures == 0, f"{case.name}: RaftKV failed: {ours}")
     cells = [case.name]
     for result in results:
         notes = f" ({result.changes / result.seconds:.0f} changes/s)" if case.changing_size else ""
@@ -262,7 +257,6 @@ def main() -> None:
     print("\n".join([*table(titles[:len(rows[0])], rows), "", *table(stream_titles, stream_rows), ""]))
     print(f"Each rate was measured for {seconds} s, or for up to {SECONDS_MAX} s if the server completed "
           f"fewer than {REQUESTS_PER_CLIENT_MIN} requests per client.")
-    print(f"The first row has the medians of {CASES[0].rounds} measurements. RaftKV rejected no request.")
     if os.getenv("CONSUL"):
         version = subprocess.check_output([os.environ["CONSUL"], "version"], text=True).splitlines()[0]
         print(f"The comparison is with {version}.")

@@ -33,11 +33,11 @@ def running(command, **options):
 
 
 def go_build(work: str, name: str) -> str:
-    """Compiles NAME.go of this folder with Debian's Go libraries, and returns the path of the program."""
-    source = os.path.join(os.path.dirname(os.path.abspath(__file__)), f"{name}.go")
-    subprocess.run(["go", "build", "-o", f"{work}/{name}", source], check=True,
-                   env={**os.environ, "GO111MODULE": "off", "GOPATH": "/usr/share/gocode"})
-    return f"{work}/{name}"
+    """Compiles NAME.go of this folder with the libraries in go.mod, and returns the path of the program."""
+    program = os.path.abspath(f"{work}/{name}")
+    subprocess.run(["go", "build", "-o", program, f"{name}.go"], check=True,
+                   cwd=os.path.dirname(os.path.abspath(__file__)))
+    return program
 
 
 class Registry(Cluster):

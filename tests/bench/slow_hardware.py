@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Measures three nodes with slow disks or distant members, beside etcd. docs/reference/performance.md
-describes the method. Needs root, /dev/net/tun and Linux 5.19."""
+"""Measures three nodes with slow disks or distant members, beside etcd. README.md describes the method.
+Needs root, /dev/net/tun and Linux 5.19."""
 import argparse
 import json
 import math

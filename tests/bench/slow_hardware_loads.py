@@ -111,19 +111,17 @@ def distant(leader: Place, _: Place) -> list[float]:
 
 
 def puts(leader: Place, _: Place) -> list[float]:
-    """As in vs_etcd.sh, etcd gets the better of its HTTP and gRPC rates."""
-    is_etcd = isinstance(leader, Etcd)
-    os.environ["TARGET"] = "etcd" if is_etcd else "raftkv"
+    """As in comparison.py, etcd gets its own client."""
     script = Path(__file__).with_name("put.lua")
-    commands = [["wrk", f"http://{leader.client}", "-t1", "-d3s", "--timeout=5s", f"-s{script}", "-c"]]
-    if is_etcd:
-        commands.append([go_build(WORK, "etcd_load"), "-endpoint", leader.client, "-seconds=3", "-clients"])
+    command = ["wrk", f"http://{leader.client}", "-t1", "-d3s", "--timeout=5s", f"-s{script}", "-c"]
+    if isinstance(leader, Etcd):
+        command = [go_build(WORK, "etcd_load"), "-endpoint", leader.client, "-seconds=3", "-clients"]
 
-    def rate(*command: str) -> float:
-        per_s, _, _, failed = subprocess.check_output(command).split()[-4:]
+    def rate(clients: int) -> float:
+        per_s, _, _, failed = subprocess.check_output([*command, str(clients)]).split()[-4:]
         same(int(failed), 0, "failed puts")
         return float(per_s)
-    return [max(rate(*command, str(clients)) for command in commands) for clients in CLIENTS]
+    return [rate(clients) for clients in CLIENTS]
 
 
 def failover(fault: Callable[[Place], None], leader: Place, follower: Place) -> list[float]:

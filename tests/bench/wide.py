@@ -19,7 +19,6 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import NamedTuple
 
-from discovery_etcd import is_leader, node_commands
 from harness.cases import check, same
 from harness.client import request, try_request
 from harness.jwt import Key
@@ -28,6 +27,7 @@ from harness.processes import free_port
 from harness.waiting import wait_for
 from lookups import consul_command
 from page import table
+from peers import etcd_commands, is_leader
 from programs import environment_prepare, running
 from record import TARGET_MISSED
 from routes import SCALE, TOLERANCE
@@ -126,8 +126,8 @@ def consul(program: str, folder: Path, keys: dict[str, str]) -> Iterator[Target]
 @contextlib.contextmanager
 def etcd(folder: Path, keys: dict[str, str]) -> Iterator[Target]:
     address = f"127.0.0.1:{free_port()}"
-    with running(node_commands(folder, [f"http://{address}"])[0]) as process:
-        wait_for("etcd", lambda: is_leader(f"http://{address}"), ignore=(OSError, KeyError))
+    with running(etcd_commands(folder, [f"http://{address}"])[0]) as process:
+        wait_for("etcd", lambda: is_leader("etcd", address), ignore=(OSError, KeyError))
         for name, value in keys.items():
             pair = {"key": put("", name)["KV"]["Value"], "value": put("", value)["KV"]["Value"]}
             same(request(address, "POST", "/v3/kv/put", pair).status, 200, "a put to etcd")
