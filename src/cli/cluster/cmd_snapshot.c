@@ -305,9 +305,9 @@ static enum cli_exit verified_restore(struct cli *cli, const struct args *args,
     const enum cli_exit planned = restore_plan_make(cli, args, &summary->about, &plan);
 
     if (args_has(args, ARGS_DRY_RUN)) {
-        return planned != CLI_DONE                                ? planned
-               : restore_preview(cli, args, disk, summary, &plan) ? CLI_DONE
-                                                                  : CLI_INCOMPLETE;
+        return planned == CLI_REFUSED || restore_preview(cli, args, disk, summary, &plan)
+                   ? planned
+                   : CLI_INCOMPLETE;
     }
     if (planned != CLI_DONE || !is_confirmed(cli, args, disk, summary, &plan) ||
         !restore_upload(cli, args, disk, summary, &plan)) {

@@ -142,6 +142,15 @@ def test_restore_asks_at_a_terminal() -> None:
         same((at_terminal(node, "staging.rkb", b"no\n", shows_errors=False)[0], len(stored(node))), (1, 1))
 
 
+def test_dry_run_without_a_node_prints_its_error_as_json() -> None:
+    with Cluster("raftkvd", 1) as cluster:
+        operator = Operator(cluster.nodes[0])
+        operator.run("snapshot save alone.rkb")
+        cluster.nodes[0].stop()
+        plan = preview(operator, "alone.rkb --timeout 1s", 3)
+        same((plan["target_cluster_id"], "error" in plan, "counts" in plan), ("", True, False))
+
+
 def test_unknown_changes_are_not_reported_as_none() -> None:
     def is_unknown(words: str, cause: str) -> None:
         text = operator.run(f"snapshot restore {words} --dry-run", status=3).stdout
