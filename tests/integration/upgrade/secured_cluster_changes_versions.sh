@@ -18,7 +18,7 @@ fi
 
 # A member takes a caller with a loopback address for its own machine, so the proxy must call from another address.
 NET=192.0.2
-CLIENT[1]=$NET.1:8500
+CLIENT=([1]=$NET.1:8500 [2]=$NET.2:8500 [3]=$NET.3:8500)
 ip -batch - <<END || fail "cannot set up the addresses"
 link set lo up
 address add 198.51.100.4 dev lo
@@ -52,20 +52,53 @@ keep_writing() {
     done
 }
 
-# Asks each proxy and each member in turn. One that is restarting may refuse, but no answer may lack an instance.
+# Asks each proxy, with its default token, and each member in turn. One that is restarting may refuse the connection, and
+# a member may lack a leader. Any other response must have every instance that is in the file offered-SERVICE.
 keep_looking_up() {
-    local token server expected answer
-    token=$(cat m1/private/management.token)
-    while [ -e running ]; do
+    local management server token service expected status
+    management=$(cat m1/private/management.token)
+    while [ -e looking ]; do
         for server in "${PROXY_PORT[@]/#/http://127.0.0.1:}" "https://$NET".{1,2,3}:8500; do
-            expected=$(cat offered)
-            answer=$(curl -sf --noproxy '*' -m 30 --cacert m1/ca.pem -H "X-Consul-Token: $token" \
-                "$server/v1/health/service/web?passing") || continue
-            jq -r --arg server "$server" --argjson expected "$expected" \
-                '"\($server) lacks \($expected - map(.Service.ID))"' <<<"$answer" >>lookups
-        done
+            token=
+            [[ $server != https:* ]] || token=$management
+            for service in web shop; do
+                expected=$(cat "offered-$service")
+                status=$(curl -s --noproxy '*' -m 30 --cacert m1/ca.pem ${token:+-H "X-Consul-Token: $token"} \
+                    -o answer -w '%{http_code}' "$server/v1/health/service/$service?passing") || continue
+                if [ "$status" = 200 ]; then
+                    jq -r --arg server "$server" --argjson expected "$expected" \
+                        '"\($server) lacks \($expected - map(.Service.ID))"' answer
+                elif [ "$status" != 500 ] || [ -z "$token" ]; then
+                    echo "$server sends status $status for $service: $(cat answer)"
+                fi
+            done
+        done >>lookups 2>&1
         pause 0.05
     done
+}
+
+# Polling can miss a short gap. But each member logs the loss of a service's last instance, so each machine has a service
+# with only one. One has a check, and the other depends only on its machine's proxy.
+singles_add() {
+    proxied PUT agent/service/register '{"Name": "single-m4", "Port": 7004, "Check": {"TTL": "1h", "Status": "passing"}}' ||
+        fail "cannot register"
+    VIA=m5 proxied PUT agent/service/register '{"Name": "single-m5", "Port": 7005}' || fail "cannot register"
+    wait_for 30 "the services with one instance" singles_are_up
+}
+
+singles_are_up() {
+    local machine
+    for machine in m4 m5; do
+        proxied GET "health/service/single-$machine?passing" | jq -e 'length == 1' >/dev/null || return 1
+        grep -q "event=service_up service=single-$machine " m?/raftkvd.log || return 1
+    done
+}
+
+no_service_has_left() {
+    ! grep -vF ' lacks []' lookups || fail "an instance has left the lookups"
+    ! grep -E 'event=(service_down service=single-|locks_lost|lines_left_out)' m?/raftkvd.log ||
+        fail "a member has logged an outage"
+    singles_are_up || fail "a service with one instance is gone"
 }
 
 has_written() { # COUNT
@@ -153,11 +186,15 @@ starts_are() { # VERSIONS
     [ "$(xargs <starts)" = "$1" ]
 }
 
-nothing_is_lost() {
+no_write_is_lost() {
     wait_for 30 "more writes" has_written $(($(wc -l <acknowledged) + 10))
     sort acknowledged >expected
     proxied GET 'kv/jobs/done/?recurse' | jq -r '.[] | "\(.Key) \(.Value | @base64d)"' | sort >found
     ! comm -23 expected found | grep . || fail "acknowledged writes are lost"
+}
+
+nothing_is_lost() {
+    no_write_is_lost
     [ "$(holder)" = "$first_holder" ] || fail "the lock's holder is $(holder), not $first_holder"
     contenders_are_unchanged
     for id in "${instances[@]}"; do
@@ -168,8 +205,8 @@ nothing_is_lost() {
     wait_for 30 "the running rollout" rollout_is '.Rollout | [.State, .Version, .Ready, .Failures] == ["running", 2, 1, 0]'
     starts_are 'a a b' || fail "the programs have started with the versions $(xargs <starts)"
     [ "$(proxied GET 'health/service/web?passing' | jq length)" = ${#instances[@]} ] || fail "not ${#instances[@]} instances"
-    jq -nc '$ARGS.positional' --args "${instances[@]}" >offered.new && mv offered.new offered
-    ! grep -vF ' lacks []' lookups || fail "an instance has left the lookups"
+    jq -nc '$ARGS.positional' --args "${instances[@]}" >offered.new && mv offered.new offered-web
+    no_service_has_left
 }
 
 instance_add() {
@@ -178,6 +215,24 @@ instance_add() {
     VIA=$(machine_of "web$number") proxied PUT agent/service/register \
         "{\"Name\": \"web\", \"ID\": \"web$number\", \"Port\": $((8000 + number)), \"Check\": {\"TTL\": \"1h\"}}" ||
         fail "cannot register"
+}
+
+all_run() { # FOLDER_WITH_PROGRAMS
+    local pid pids
+    mapfile -t pids < <(node_pids 'm[123]')
+    [ ${#pids[@]} -eq 3 ] || fail "${#pids[@]} members are running"
+    for pid in "${pids[@]}" "${PROXY_PID[@]}"; do
+        [ "$(dirname "$(readlink "/proc/$pid/exe")")" -ef "$1" ] || fail "process $pid does not run a program of $1"
+    done
+}
+
+members_are_secured() {
+    local i
+    for i in 1 2 3; do
+        as '' 403 GET $i kv/shop.yaml --cacert m1/ca.pem
+        as "$(cat m1/private/management.token)" 200 GET $i status/node --cacert m1/ca.pem
+        jq -e '.tls.client == "require" and .tls.peer == "require"' <<<"$BODY" >/dev/null || fail "n$i does not require TLS"
+    done
 }
 
 change_to() { # FOLDER_WITH_PROGRAMS RESULTING_LEVEL
@@ -193,15 +248,15 @@ change_to() { # FOLDER_WITH_PROGRAMS RESULTING_LEVEL
         nothing_is_lost
         instance_add
     done
-    for pid in $(node_pids 'm[123]') "${PROXY_PID[@]}"; do
-        [ "$(dirname "$(readlink "/proc/$pid/exe")")" -ef "$1" ] || fail "process $pid does not run $version"
-    done
+    all_run "$1"
+    members_are_secured
     raftkv snapshot verify before.rkb >/dev/null || fail "$version rejects the other version's backup"
     rm before.rkb
     raftkv lock --addr "127.0.0.1:$PORT" jobs/free -- true || fail "$version cannot take a free lock"
     raftkv lock --addr "127.0.0.1:$PORT" --try jobs/lock -- true 2>/dev/null
     [ $? -eq 75 ] || fail "--try of $version does not report that the lock is held"
     wait_for 30 "feature level $2" levels_are "== $2"
+    nothing_is_lost
     sha256sum --quiet -c settings || fail "a file of settings has changed"
 }
 
@@ -222,12 +277,14 @@ on m1 acl policy create jobs - >/dev/null <<<'key_prefix "jobs/" { policy = "wri
 ports_choose 2
 PROXY_PORT=([m4]=$PORT [m5]=$((PORT + 1)))
 for machine in m4 m5; do
-    raftkv cluster invite --dir m1 --service web --service shop --policy jobs |
+    raftkv cluster invite --dir m1 --service web --service shop --service single-$machine --policy jobs |
         raftkv cluster join --dir $machine --node worker-$machine --port "${PROXY_PORT[$machine]}" >/dev/null ||
         fail "the proxy of $machine cannot join"
     PROXY_PID[$machine]=$(cat $machine/proxy.pid)
 done
-sha256sum m?/raftkv.conf m?/*.env >settings
+sha256sum m?/raftkv.conf m?/*.{env,pem,keys,token} >settings || fail "cannot read the settings"
+all_run "$OLD_RELEASE"
+members_are_secured
 
 copies=()
 touch starts
@@ -239,8 +296,12 @@ wait_for 30 "the canary" starts_are 'a a b'
 
 instances=()
 instance_add
-touch running acknowledged lookups turns
-echo '[]' >offered
+singles_add
+touch running looking acknowledged lookups turns
+echo '[]' >offered-web
+wait_for 30 "the healthy canary" rollout_is '.Rollout.Ready == 1'
+proxied GET 'health/service/shop?passing' | jq -ce 'map(.Service.ID) | select(length == 2)' >offered-shop ||
+    fail "the app lacks an instance"
 keep_writing &
 writer=$!
 keep_looking_up &
@@ -264,9 +325,12 @@ PATH=$OLD_RELEASE:$PATH contender_start waiter-at-members m1 --addr "https://$NE
 contender_start new-waiter m4 --addr "127.0.0.1:$PORT"
 wait_for 30 "the sessions of the waiters" has_sessions 4
 
-change_to "$OLD_RELEASE" "$OLD_LEVEL"
+RAFTKV_FEATURE_LEVEL_MAX=$OLD_LEVEL change_to "$OLD_RELEASE" "$OLD_LEVEL"
 change_to "$NEW_RELEASE" $((OLD_LEVEL + 1))
 
+# The rest of the rollout takes an instance out of the lookups on purpose.
+rm looking
+wait $reader
 manage PUT 'apps/promote/shop?all'
 wait_for 30 "the other program to get the change" starts_are 'a a b b'
 kill -TERM "${copies[@]}"
@@ -288,8 +352,10 @@ done
 awk '$1 == "begin" { print $3 }' turns | sort -cnu || fail "the fencing tokens do not rise: $(cat turns)"
 note "the turns went to $(awk '$1 == "begin" { print $2 }' turns | xargs)"
 
+no_write_is_lost
+no_service_has_left
 rm running
-wait $writer $reader
+wait $writer
 [ "$(cut -d ' ' -f 1 lookups | sort -u | wc -l)" -eq 5 ] || fail "a server has answered no lookup"
 note "$(wc -l <acknowledged) writes were acknowledged, and $(wc -l <lookups) lookups were complete"
 machines_finish
