@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/limits.h"
+#include "base/net/http_status.h"
 #include "cli/loopback_hosts.h"
 #include "cli/setup/backups.h"
 #include "cli/setup/first_data.h"
@@ -258,13 +259,22 @@ static bool node_wait(struct init *init, bool is_bootstrapping)
         if (status != NULL) {
             reply_take_text(status, "not_ready_reason", reason, sizeof(reason));
         }
-        if (is_ready && is_bootstrapping) {
+        json_decref(status);
+        if (is_ready) {
             struct call call = call_begin(site->cli, "GET", "/v1/acl/token/self", NULL);
-            is_ready = requests_send(&call, NULL);
+            is_ready = requests_send(&call, NULL) || !is_bootstrapping;
+            const bool is_unknown = call.response.status == HTTP_STATUS_FORBIDDEN;
             call_done(&call);
+            if (is_unknown && !is_bootstrapping) {
+                cli_note(site->cli,
+                         "the cluster does not know the token in %s/management.token; put a valid "
+                         "management token there, and repeat this command. If you have none, see "
+                         "\"The last management token is lost\" in the manual",
+                         init->folder.text);
+                return false;
+            }
             (void)snprintf(reason, sizeof(reason), "it does not accept the management token yet");
         }
-        json_decref(status);
         if (is_ready) {
             return true;
         }

@@ -91,4 +91,11 @@ note "a member whose name is the ID of another"
 id=$(node_field 1 .id)
 raftkv cluster invite "$id=$NET.4" --dir m1 --timeout 1m | raftkv cluster join --dir m4 --timeout 1m >/dev/null || fail "the pipe"
 on m1 member remove "$id" 2>said && grep -q "revoked.*Invitation of $id " said && ! grep -w n1 said || fail "remove said: $(<said)"
+
+note "a management token that the cluster does not know"
+mv m1/private/management.token kept.token
+(umask 077 && echo 99999999-9999-4999-8999-999999999999 >m1/private/management.token)
+refused 'does not know the token in .*m1/private/management.token' init
+mv kept.token m1/private/management.token
+init || fail "init with the right token"
 machines_finish
