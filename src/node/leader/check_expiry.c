@@ -247,7 +247,10 @@ void check_expiry_applied(struct check_expiry *expiry, struct raft_entry_id id,
     } else if (decoded.type == SM_COMMAND_REGISTER ||
                decoded.type == SM_COMMAND_REGISTER_DISPLACING ||
                decoded.type == SM_COMMAND_CATALOG_REGISTER) {
-        registration_applied(expiry, &decoded.registration);
+        const struct registry_registration *it = &decoded.registration;
+        registration_applied(expiry, it);
+        dead_machines_registered(&expiry->machines, it->node, it->service_id);
+        dead_machines_registered(&expiry->machines, it->node, it->sidecar.id);
         registration_times_add(&expiry->clock.registrations, id.index,
                                sm_view(expiry->context->sm).time_ms);
     } else if (decoded.type == SM_COMMAND_CHECK_REPORT) {

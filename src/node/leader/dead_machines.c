@@ -6,6 +6,7 @@
 #include "base/net/local_proxy.h"
 #include "node/leader/check_timers.h"
 #include "registry/endpoint.h"
+#include "registry/key.h"
 #include "registry/local.h"
 #include "registry/mark.h"
 #include "registry/report.h"
@@ -22,12 +23,14 @@ void dead_machines_open(struct dead_machines *machines, struct proposals *propos
     *machines = (struct dead_machines){.proposals = proposals};
     omap_heap_init(&machines->heap, 1);
     omap_init(&machines->lost, &machines->heap);
+    omap_init(&machines->confirmed, &machines->heap);
     omap_init(&machines->due, &machines->heap);
 }
 
 void dead_machines_close(struct dead_machines *machines)
 {
     omap_clear(&machines->lost);
+    omap_clear(&machines->confirmed);
     omap_clear(&machines->due);
     omap_heap_done(&machines->heap);
 }
@@ -78,7 +81,22 @@ static bool is_renamed(const struct registry_root *root, const struct registry_i
 
 static void lost_forget(struct dead_machines *machines, struct rk_bytes node)
 {
+    struct registry_key all;
+
+    registry_key_of(&all, REGISTRY_SERVICE, node, REGISTRY_BYTES(""));
+    (void)omap_delete_prefix(&machines->confirmed, registry_key_bytes(&all));
     machines->lost_count -= omap_delete(&machines->lost, node);
+}
+
+/* Whether the instance was last registered before its host lost the proxy. */
+static bool predates_loss(const struct dead_machines *machines, const struct omap_entry *lost,
+                          const struct registry_item *instance)
+{
+    struct registry_key key;
+
+    registry_key_of(&key, REGISTRY_SERVICE, instance->node, instance->id);
+    return instance->modify_index < lost->create_index &&
+           omap_find(machines->confirmed.root, registry_key_bytes(&key)) == NULL;
 }
 
 /* Whether the host is still the one that lost its proxy, and has no new one. */
@@ -174,6 +192,28 @@ void dead_machines_applying(struct dead_machines *machines, struct raft_entry_id
     (void)omap_heap_reclaim(&machines->heap, machines->heap.version, UINT32_MAX);
 }
 
+/* A registration that changes nothing leaves no trace in the state. */
+void dead_machines_registered(struct dead_machines *machines, struct rk_bytes node,
+                              struct rk_bytes id)
+{
+    const struct omap_item *item = omap_find(machines->lost.root, node);
+    struct registry_item instance;
+    struct registry_key key;
+    struct omap_entry lost;
+
+    if (item == NULL) {
+        return;
+    }
+    const struct registry_root root = root_of(machines);
+    omap_item_read(item, &lost);
+    if (registry_get(&root, REGISTRY_SERVICE, node, id, &instance) &&
+        predates_loss(machines, &lost, &instance)) {
+        registry_key_of(&key, REGISTRY_SERVICE, node, id);
+        omap_put(&machines->confirmed, &(struct omap_entry){.key = registry_key_bytes(&key)});
+        (void)omap_heap_reclaim(&machines->heap, machines->heap.version, UINT32_MAX);
+    }
+}
+
 /* -- successors -- */
 
 /* The notes are "LOCAL via SOURCE, BOOT". Two boots cannot have one address at the same time, except behind NAT. Stored notes may
@@ -264,7 +304,7 @@ static void marks_write(struct dead_machines *machines, struct rk_bytes node, st
     registry_walk_all(&walk, &root, REGISTRY_SERVICE, node);
     for (struct registry_item instance; is_lost && checks->size < REGISTRY_MARKS_SIZE_MAX &&
                                         registry_walk_next(&walk, &instance);) {
-        if (instance.modify_index < lost.create_index &&
+        if (predates_loss(machines, &lost, &instance) &&
             (is_local || !has_expired_check(&root, &instance))) {
             registry_mark_put(checks, &root, &instance, REGISTRY_MARK_DEAD,
                               is_local ? registry_text(&host.record, REGISTRY_CHECK_ORIGIN)

@@ -18,6 +18,8 @@ struct dead_machines {
     /* By host: the notes of the expired check, the index of its removal, and in `flags` whether it had local checks. */
     struct omap lost;
     uint32_t lost_count;
+    /* By registry key: the instances of lost hosts that have registered again without a change. */
+    struct omap confirmed;
     struct omap due;               /* on the leader, the hosts that may need an entry */
     struct raft_entry_id proposed; /* the latest entry */
     uint64_t retry_ms;
@@ -29,6 +31,10 @@ void dead_machines_close(struct dead_machines *machines);
 /* Must be called on every member before it applies the command of the entry `id`. */
 void dead_machines_applying(struct dead_machines *machines, struct raft_entry_id id,
                             struct rk_bytes command);
+
+/* Must be called on every member after it has applied a registration of this instance. */
+void dead_machines_registered(struct dead_machines *machines, struct rk_bytes node,
+                              struct rk_bytes id);
 
 /* On the leader: takes each check that has changed, and all checks at the start of a term. */
 void dead_machines_follow(struct dead_machines *machines, const struct registry_item *check);

@@ -1,6 +1,7 @@
 /* Once a machine with a named proxy has died, an answer at its address does not bring its instances back. */
 #include "base/array.h"
 #include "base/net/local_proxy.h"
+#include "registry/key.h"
 #include "registry/local.h"
 #include "unit/node/leader/expiry_fixture.h"
 
@@ -123,6 +124,44 @@ START_TEST(instance_that_changed_without_its_proxy_outlasts_an_outage)
         200);
     machine_dies_and_its_address_answers();
     ck_assert(offered() == 1 && get_has(PASSING, "\"ID\":\"a\""));
+}
+END_TEST
+
+/* Registers instance "a" as it is stored. The harness would not pass the entry to the leader's modules. */
+static void register_unchanged(void)
+{
+    const struct registry_root root = sm_registry(context.sm);
+    struct registry_key key;
+    struct omap_entry row;
+
+    registry_key_of(&key, REGISTRY_SERVICE, bytes_of("h"), bytes_of("a"));
+    omap_item_read(omap_find(root.rows, registry_key_bytes(&key)), &row);
+    apply(&(struct sm_command){.type = SM_COMMAND_REGISTER_DISPLACING,
+                               .registration = {.node = bytes_of("h"),
+                                                .service_id = bytes_of("a"),
+                                                .service_record = row.value}});
+}
+
+START_TEST(instance_that_registered_unchanged_without_its_proxy_outlasts_an_outage)
+{
+    machine_start(HERE "boot a.");
+    pass_ms(600000);
+    register_unchanged();
+    begin_term();
+    machine_dies_and_its_address_answers();
+    ck_assert(offered() == 1 && get_has(PASSING, "\"ID\":\"a\""));
+}
+END_TEST
+
+START_TEST(unchanged_registration_counts_only_until_the_next_proxy)
+{
+    machine_start(HERE "boot a.");
+    pass_ms(600000);
+    register_unchanged();
+    claim("h", HERE "boot a.", "none");
+    register_unchanged();
+    machine_dies_and_its_address_answers();
+    ck_assert_uint_eq(offered(), 0);
 }
 END_TEST
 
@@ -317,6 +356,8 @@ TEST_SUITE(dead_machines)
     tcase_add_test(tcase, registration_revives_one_instance_and_keeps_its_other_checks);
     tcase_add_test(tcase, stopped_proxy_takes_nothing_out_until_its_machine_dies);
     tcase_add_test(tcase, instance_that_changed_without_its_proxy_outlasts_an_outage);
+    tcase_add_test(tcase, instance_that_registered_unchanged_without_its_proxy_outlasts_an_outage);
+    tcase_add_test(tcase, unchanged_registration_counts_only_until_the_next_proxy);
     tcase_add_test(tcase, first_proxy_of_a_machine_leaves_its_instances_alone);
     tcase_add_loop_test(tcase, only_another_boot_at_the_same_address_is_a_successor, 0, 14);
     tcase_add_test(tcase, instances_of_a_former_name_outlast_a_reboot);
