@@ -1,6 +1,8 @@
 """history.py ADDRESS -- permissions for key history at a bootstrapped node; AUDIT names its audit log."""
 import os
 import pathlib
+import subprocess
+import sys
 
 from asker import ROOT, Token, ask, done, expect, lacks, rules
 from harness.cases import cases_in, run_cases
@@ -66,6 +68,16 @@ def test_hidden_prefix_looks_like_a_missing_one() -> None:
         for header in "X-Raftkv-At", "X-Consul-Index":
             assert answers[0].headers[header] == answers[1].headers[header], (query, header)
     assert "h/hid" not in ask(APP, "GET", f"kv/h/?recurse&at={OLD}").text
+
+
+def test_diff_tells_a_restricted_token_that_history_is_missing() -> None:
+    point = ask(ROOT, "PUT", "kv/h/erased", "old").headers["X-Consul-Index"]
+    done(ROOT, "DELETE", "kv/h/erased")
+    done(ROOT, "DELETE", "history/kv/h/erased")
+    diff = subprocess.run([f"{os.environ['RK_BUILD']}/raftkv", "kv", "diff", "h", "--recurse", "--from",
+                           point, "--addr", sys.argv[1], "--token", APP],
+                          capture_output=True, text=True, timeout=60)
+    assert diff.returncode == 1 and "was erased: the oldest available point" in diff.stderr, diff
 
 
 def test_changing_a_prefix_needs_all_of_it() -> None:

@@ -8,7 +8,7 @@ cluster_start
 "$RK_BUILD/tests/acl/list_routes" | python3 -B "$HERE/table.py" "${CLIENT[1]}" || fail "the table of routes"
 AUDIT=$WORK/audit python3 -B "$HERE/cases.py" "${CLIENT[1]}" || fail "the cases"
 AUDIT=$WORK/audit python3 -B "$HERE/roles.py" "${CLIENT[1]}" || fail "the cases for roles"
-AUDIT=$WORK/audit python3 -B "$HERE/history.py" "${CLIENT[1]}" || fail "the cases for key history"
+RK_BUILD=$RK_BUILD AUDIT=$WORK/audit python3 -B "$HERE/history.py" "${CLIENT[1]}" || fail "the cases for key history"
 AUDIT=$WORK/audit python3 -B "$HERE/apps.py" "${CLIENT[1]}" || fail "the cases for apps"
 node_stop 1
 finish

@@ -121,7 +121,11 @@ static bool side_read(struct comparison *comparison, const struct point *point, 
     bool is_read = side_request(call, point, limit, false);
 
     if (!is_read && response->status == HTTP_STATUS_GONE && call->is_recursive && point != NULL) {
-        is_read = erased_read(comparison, point) && side_request(call, point, limit, true);
+        /* Only a token that can read the whole folder learns the erased keys. Without them, an erased key would look new,
+         * so any other token gets the first refusal again. */
+        const bool knows_erased = erased_read(comparison, point);
+        is_read = (knows_erased || response->status == HTTP_STATUS_FORBIDDEN) &&
+                  side_request(call, point, limit, knows_erased);
     }
     if (!is_read) {
         (void)history_call_refused(call);
