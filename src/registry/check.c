@@ -156,16 +156,40 @@ struct registry_tally registry_tally(const struct registry_root *root, enum regi
                                    .critical = tally_of(root, REGISTRY_ORDER_CRITICAL, of)};
 }
 
+/* Returns the key of the entry whose creation is the beginning of the check's failure. */
+static struct rk_bytes failure_time_key(struct registry_key *key, const struct registry_item *check)
+{
+    return has(&check->record, REGISTRY_CHECK_SERVICE_ID)
+               ? owner_key(key, REGISTRY_ORDER_CRITICAL, check)
+               : failing_key(key, check);
+}
+
+void registry_failure_time_copy(struct registry *registry, const struct registry_root *from,
+                                const struct registry_item *check)
+{
+    struct registry_key key;
+    struct omap_entry original;
+    struct omap_entry copy;
+    const struct rk_bytes name = failure_time_key(&key, check);
+    const struct omap_item *source = omap_find(from->orders, name);
+    const struct omap_item *target = omap_find(registry->orders.root, name);
+
+    if (source != NULL && target != NULL) {
+        omap_item_read(source, &original);
+        omap_item_read(target, &copy);
+        copy.create_index = original.create_index;
+        copy.lock_index = original.lock_index;
+        omap_put(&registry->orders, &copy);
+    }
+}
+
 uint64_t registry_failing_since_ms(const struct registry_root *root,
                                    const struct registry_item *check, uint64_t epoch_ms)
 {
     enum { STEP_MS = 5000 };
     struct registry_key key;
     struct omap_entry entry = {.create_index = 0};
-    const struct omap_item *item =
-        omap_find(root->orders, has(&check->record, REGISTRY_CHECK_SERVICE_ID)
-                                    ? owner_key(&key, REGISTRY_ORDER_CRITICAL, check)
-                                    : failing_key(&key, check));
+    const struct omap_item *item = omap_find(root->orders, failure_time_key(&key, check));
 
     if (item != NULL) {
         omap_item_read(item, &entry);

@@ -49,6 +49,9 @@ void registry_stamp_result(struct registry *registry, const struct registry_item
 
 /* check.c: adds the item to registry_tally() and registry_walk_failing() (`by` = 1), or subtracts it (-1). */
 void registry_tally_add(struct registry *registry, const struct registry_item *item, int by);
+/* check.c: gives a check that was copied from `from` the registry_failing_since_ms() that it has there. */
+void registry_failure_time_copy(struct registry *registry, const struct registry_root *from,
+                                const struct registry_item *check);
 
 /* names.c: adds a service's name, or a node's name and ID, to the indexes of names.h, or removes them. */
 void registry_names_set_service(struct registry *registry, struct rk_bytes name, bool is_present);

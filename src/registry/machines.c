@@ -92,6 +92,9 @@ uint64_t registry_machine_copy(struct registry *registry, raft_index index,
         for (registry_walk_all(&walk, from, kind, node); registry_walk_next(&walk, &item);
              count++) {
             item_copy(registry, index, from, kind, node, item.id);
+            if (kind == REGISTRY_CHECK) {
+                registry_failure_time_copy(registry, from, &item);
+            }
         }
     }
     for (enum registry_kind kind = REGISTRY_SERVICE; kind <= REGISTRY_CHECK; kind++) {

@@ -194,6 +194,24 @@ def test_kept_instances_keep_their_indexes_and_their_deadlines() -> None:
         wait_for_value("the offers", operator.offers, ["drained", "probed", "steady"])
 
 
+def test_kept_failures_keep_their_time() -> None:
+    with Cluster("raftkvd", 1) as cluster:
+        operator = Operator(cluster.nodes[0])
+
+        def times():
+            return [it.get("FailingSince") for it in operator.get("health/service/web?expanded")]
+
+        operator.register("web", "h1", Check={"TTL": "1h"})
+        operator.run("snapshot save failing.rkb")
+        operator.register("web", "h2", Check={"TTL": "1h"})
+        operator.register("web", "h3")
+        operator.put("agent/check/register?node=h3", {"Name": "disk", "TTL": "1h"})
+        before = times()
+        check(len(before) == 3 and all(before), before)
+        operator.restore("failing.rkb")
+        same(times(), before)
+
+
 def test_node_with_both_kinds_of_instances_loses_neither() -> None:
     with Cluster("raftkvd", 1) as cluster:
         operator = Operator(cluster.nodes[0])
