@@ -159,12 +159,8 @@ static bool browser_check(const struct api_call *call, struct http_response *res
         return true;
     }
     const bool is_authenticated = call->access != NULL && call->access->secret != NULL;
-    const char *refusal =
-        browser_refusal(call->options, call->request, route->method != HTTP_GET, is_authenticated);
-    if (refusal != NULL) {
-        answer_text(response, 403, refusal);
-    }
-    return refusal == NULL;
+    return browser_admit(call->options, call->request, route->method != HTTP_GET, is_authenticated,
+                         response);
 }
 
 static enum api_action handler_begin(struct api_call *call, const struct node_view *node,

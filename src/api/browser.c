@@ -1,11 +1,15 @@
 #include "api/browser.h"
 
+#include <stdio.h>
 #include <string.h>
 
+#include "api/answer.h"
 #include "base/array.h"
+#include "base/net/http_status.h"
 #include "base/net/origin.h"
 
-enum { HTTP_PORT = 80 }; /* browsers omit it from Host */
+enum { HTTP_PORT = 80 };        /* browsers omit it from Host */
+enum { SHOWN_HOST_SIZE = 260 }; /* the longest DNS name, a port and a NUL */
 
 static struct rk_bytes header_of(const struct http_request *request, const char *name)
 {
@@ -138,17 +142,31 @@ static bool has_foreign_host(const struct api_options *options, const struct htt
     return !is_proxied && !is_own_host(options, host.host);
 }
 
-const char *browser_refusal(const struct api_options *options, const struct http_request *request,
-                            bool is_write, bool is_authenticated)
+static void foreign_host_refuse(const struct http_request *request, struct http_response *response)
+{
+    const char *host = http_request_header(request, "Host");
+    char shown[SHOWN_HOST_SIZE];
+
+    (void)snprintf(shown, sizeof(shown), "%s", host != NULL ? host : "");
+    answer_text(response, HTTP_STATUS_FORBIDDEN, "Browser request rejected: the Host ");
+    answer_append_quoted(&response->body, shown);
+    rk_buf_append_text(&response->body, " is not local and not in allowed-hosts");
+}
+
+bool browser_admit(const struct api_options *options, const struct http_request *request,
+                   bool is_write, bool is_authenticated, struct http_response *response)
 {
     if (!http_request_may_be_from_page(request) || is_allowed_origin(options, request)) {
-        return NULL;
+        return true;
     }
     if (is_write && http_request_is_from_browser(request) && !is_same_origin(request)) {
-        return "Cross-origin write rejected: the page's origin is not in allowed-origins";
+        answer_text(response, HTTP_STATUS_FORBIDDEN,
+                    "Cross-origin write rejected: the page's origin is not in allowed-origins");
+        return false;
     }
     if (!is_authenticated && has_foreign_host(options, request)) {
-        return "Browser request rejected: the Host is not local and not in allowed-hosts";
+        foreign_host_refuse(request, response);
+        return false;
     }
-    return NULL;
+    return true;
 }

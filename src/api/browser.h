@@ -9,10 +9,10 @@
 
 #include "api/api.h"
 
-/* Returns NULL if the request may proceed, or else the static text of the 403
- * response. `is_authenticated`: the request has a token that this node has verified. */
-const char *browser_refusal(const struct api_options *options, const struct http_request *request,
-                            bool is_write, bool is_authenticated);
+/* Returns true if the request may proceed, or else makes `response` a 403.
+ * `is_authenticated`: the request has a token that this node has verified. */
+bool browser_admit(const struct api_options *options, const struct http_request *request,
+                   bool is_write, bool is_authenticated, struct http_response *response);
 
 /* Lets a page from one of the allowed origins read the response, and approves its preflight request. */
 void browser_add_cors_headers(const struct api_options *options, const struct http_request *request,

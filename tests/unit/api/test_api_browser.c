@@ -92,6 +92,21 @@ START_TEST(write_is_validated_by_origin_and_host)
 }
 END_TEST
 
+START_TEST(refusal_quotes_the_start_of_the_host)
+{
+    char host[1000] = "<b>\"\x1b\xff";
+
+    memset(host + strlen(host), 'a', sizeof(host) - strlen(host) - 1);
+    add_header("Host", _i == 0 ? "a.test:8500" : host);
+    add_header(SITE, "same-origin");
+    const struct answer *answer = get("/v1/kv/a");
+    ck_assert_uint_eq(answer->status, 403);
+    ck_assert_ptr_nonnull(
+        strstr(answer->body, _i == 0 ? "Host \"a.test:8500\" " : "Host \"<b>\\\"\\x1b\\xffaaa"));
+    ck_assert_uint_lt(strlen(answer->body), 400);
+}
+END_TEST
+
 static const struct {
     bool is_refused;
     const char *host;
@@ -190,6 +205,7 @@ END_TEST
 TEST_SUITE(api_browser)
 {
     tcase_add_checked_fixture(tcase, setup, harness_close);
+    tcase_add_loop_test(tcase, refusal_quotes_the_start_of_the_host, 0, 2);
     tcase_add_loop_test(tcase, write_is_validated_by_origin_and_host, 0,
                         sizeof(cases) / sizeof(cases[0]));
     tcase_add_loop_test(tcase, read_of_a_page_is_validated_by_host, 0,
