@@ -1,7 +1,7 @@
-// Notices that the tab's token has been changed or deleted, or has expired, also while the open section has nothing to reload.
+// Notices that the tab's token has changed permissions, has been deleted or has expired, also while the open section has nothing to reload.
 import { hasCode, read, token } from './api.js';
 
-let checked = { secret: '', applied: -1, index: 0, canExpire: false, isGone: false };
+let checked = { secret: '', applied: -1, version: '', canExpire: false, isGone: false };
 let isChecking = false;
 
 /**
@@ -18,16 +18,18 @@ export async function checkToken({ last_applied: applied }, onGone, onChanged) {
   }
   isChecking = true;
   try {
-    const { ExpirationTime, ModifyIndex: index } = await (await read('acl/token/self')).json();
-    const hasChanged = isSame && checked.index > 0 && index > checked.index;
-    checked = { secret, applied, index, canExpire: Boolean(ExpirationTime), isGone: false };
+    const response = await read('acl/token/self');
+    const { ExpirationTime } = await response.json();
+    const version = response.headers.get('X-Raftkv-Rights-Version') || checked.version;
+    const hasChanged = isSame && checked.version !== '' && version !== checked.version;
+    checked = { secret, applied, version, canExpire: Boolean(ExpirationTime), isGone: false };
     if (hasChanged) {
       onChanged();
     }
   } catch (error) {
     if (hasCode(error, 'token-not-found') && secret === token.get()) {
       const wasGone = isSame && checked.isGone;
-      checked = { secret, applied, index: 0, canExpire: false, isGone: true };
+      checked = { secret, applied, version: '', canExpire: false, isGone: true };
       if (!wasGone) {
         onGone(error);
       }

@@ -123,6 +123,26 @@ exports['a narrowed token empties a list that is only filtered'] = async ({ page
   await forgets(page);
 };
 
+const reads = (...prefixes) => prefixes.map((prefix) => `key_prefix "${prefix}" { policy = "read" }`).join('\n');
+
+for (const [name, query] of [['watch', ''], ['changes', ''], ['compare', '?from=narrow/&to=wide/']]) {
+  exports[`a narrowed policy empties ${name}, and another ACL change does not`] = async ({ page }) => {
+    const { node } = await (started = started || start());
+    const policy = await node.put('acl/policy', { Name: name, Rules: reads('narrow/', 'wide/') });
+    await node.put(`kv/narrow/${MARKER}`, name);
+    await signIn(page, name + query, { Policies: [{ ID: policy.ID }] });
+    await until('the value is shown', () => node.put(`kv/narrow/${MARKER}`, String(Date.now())).then(() => hasMarker(page)));
+    await node.put('kv/wide/newest', name);
+    await page.evaluate('document.querySelector("main > :last-child").id = "first-view"');
+    const checks = () => page.requests.filter((url) => url.includes('token/self')).length;
+    const before = checks();
+    await until('the token is checked', () => node.put('acl/token', {}).then(() => checks() > before + 1));
+    await page.sees('#first-view', MARKER);
+    await node.put(`acl/policy/${policy.ID}`, { Name: name, Rules: reads('wide/') });
+    await forgets(page);
+  };
+}
+
 // The responses are faked, because the write that removes an expired token would make the page reload its data.
 exports['an expired token empties a page that has nothing to reload'] = async ({ page, browser }) => {
   await signIn(page, 'keys?in=left/', { ExpirationTTL: '1h' });

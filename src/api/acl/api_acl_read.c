@@ -211,6 +211,8 @@ static void self_finish(struct api_call *call, const struct sm_root *root,
     (void)ret_streams;
     if (acl_get(root->registry.rows, ACL_TOKENS, call->access->token.rights.accessor, &item)) {
         item_answer(call, root, node, &item, response);
+        http_response_header_u64(response, "X-Raftkv-Rights-Version",
+                                 call->access->token.rights.version);
     } else {
         answer_error(response, 403, ERROR_TOKEN_NOT_FOUND, ACL_NOT_FOUND);
     }
