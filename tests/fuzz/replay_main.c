@@ -2,18 +2,20 @@
  *
  * Usage: fuzz_NAME [FILE|DIRECTORY]...   default: $srcdir/tests/fuzz/corpus/NAME
  * Each file is tried as it is, cut short, and with bytes changed by a fixed seed, so that every
- * `make check` sees the same damaged inputs. An empty corpus fails.
+ * `make check` sees the same damaged inputs. An empty corpus fails, and so does an input that hangs.
  */
 #include <dirent.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/heap.h"
 #include "base/prng.h"
 #include "fuzz/fuzz.h"
 
 enum { FILE_SIZE_MAX = 1 << 20, CUTS_MAX = 64, CHANGES_MAX = 192, PATH_SIZE = 4096 };
+enum { INPUT_TIMEOUT_S = 120 }; /* enough for sanitizers on a busy machine */
 
 static unsigned files_count;
 
@@ -22,7 +24,9 @@ static void try_copy(const uint8_t *data, size_t size)
 {
     uint8_t *copy = rk_heap_alloc(size);
     memcpy(copy, data, size);
+    (void)alarm(INPUT_TIMEOUT_S);
     (void)LLVMFuzzerTestOneInput(copy, size);
+    (void)alarm(0);
     rk_heap_free(copy);
 }
 
@@ -59,6 +63,7 @@ static void replay_file(const char *path)
     const size_t size = fread(data, 1, FILE_SIZE_MAX, file);
     (void)fclose(file);
     files_count++;
+    (void)fprintf(stderr, "%s\n", path); /* the log of a crash or a timeout ends with its input */
     try_copy(data, size);
     try_cut(data, size);
     try_changed(data, size);
