@@ -72,8 +72,9 @@ def test_waiting_read_and_stream_follow_the_role():
 def test_list_waits_for_a_change():
     index = ask(ROOT, "GET", "acl/roles").headers["X-Consul-Index"]
     start = time.monotonic()
-    expect(200, "", ROOT, "GET", f"acl/roles?index={index}&wait=100ms")
-    assert time.monotonic() - start >= 0.09
+    answer = expect(200, "", ROOT, "GET", f"acl/roles?index={index}&wait=100ms")
+    # The leader may remove the expired token of an earlier case at any time.
+    assert time.monotonic() - start >= 0.09 or answer.headers["X-Consul-Index"] != index
     waiting = send(ROOT, "GET", f"acl/roles?index={index}")
     assert role_with()["ID"] in receive(waiting).text
 
