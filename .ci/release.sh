@@ -43,7 +43,7 @@ stage_frameworks() {
     gcc_build all || return 1
     as_one_test quietly spring.log make -s check-spring
     as_one_test quietly traffic.log make -s check-traffic
-    make_reporting check-frameworks
+    PATH=$tmp/default-python:$PATH make_reporting check-frameworks
     make_reporting check-calling
 }
 
