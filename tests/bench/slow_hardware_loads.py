@@ -156,8 +156,7 @@ class SlowWorld(World):
     def __init__(self, build: str, program: str, round_trip_ms: int, is_tls: bool) -> None:
         self.build, self.round_trip_ms, self.is_tls = build, round_trip_ms, is_tls
         self.kind = Etcd if program == "etcd" else RaftKV
-        flags = ["--enable-v2"] if self.kind is Etcd else []
-        super().__init__(WORK, program, None, 3, 0, flags + (self.prepare_tls() if is_tls else []))
+        super().__init__(WORK, program, None, 3, 0, self.prepare_tls() if is_tls else [])
         if round_trip_ms:
             for node in self.nodes:  # TCP must not remember the round trips of the direct route
                 node.kill()
