@@ -280,7 +280,8 @@ static bool is_confirmed(const struct cli *cli, const struct args *args, struct 
     cli_note(cli,
              "nothing was changed: the backup is from another cluster, and the target is not known "
              "to be empty. Check the address, see the changes with --dry-run, and pass --yes to "
-             "replace the target's data, tokens and instances");
+             "replace the target's data, tokens and instances. Add --keep-tokens to keep the "
+             "present tokens");
     return false;
 }
 

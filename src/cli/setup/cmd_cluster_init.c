@@ -268,7 +268,8 @@ static bool node_wait(struct init *init, bool is_bootstrapping)
             if (is_unknown && !is_bootstrapping) {
                 cli_note(site->cli,
                          "the cluster does not know the token in %s/management.token; put a valid "
-                         "management token there, and repeat this command. If you have none, see "
+                         "management token there, and repeat this command without --private. If "
+                         "you have none, see "
                          "\"The last management token is lost\" in the manual",
                          init->folder.text);
                 return false;

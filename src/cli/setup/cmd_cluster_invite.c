@@ -110,6 +110,10 @@ static bool members_fetch(struct invite *invite, const struct args *args)
                  "this command ignores RAFTKV_CA, and trusts %s. While you rotate the CA, that "
                  "file must hold both CAs",
                  args->ca != NULL ? args->ca : invite->ca.text);
+        cli_note(cli,
+                 "it always uses the token in %s/management.token; if that was deleted, put a "
+                 "valid management token there",
+                 invite->folder.text);
     }
     return invite->members != NULL;
 }

@@ -54,7 +54,8 @@ static bool settings_write(struct site *site, struct first_data *backup, const c
     backup->source.drops_tokens = found == BACKUP_LACKS_TOKEN;
     if (backup->source.drops_tokens) {
         cli_note(site->cli, "warning: the backup lacks the private folder's management token, so "
-                            "its tokens and policies are not restored");
+                            "its tokens and policies are not restored. To get them back, see "
+                            "\"From a backup\" in the manual's Disaster recovery");
     }
     const bool has_token = found == BACKUP_HAS_TOKEN;
     return (has_token || site_install(site, "initial.token", SITE_NODE_SECRET, token)) &&
