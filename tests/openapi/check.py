@@ -31,6 +31,7 @@ SMALL_INTEGERS = set("""
     failure_tolerance FailureTolerance OptimisticFailureTolerance Failovers trusted_cas_count catch_up_rounds
     Instances Healthy Critical Restarting Rejecting Outdated Running Chosen Ready Failures Count Serving
     Failing Behind Switching Nodes Services ServiceInstances Checked Examined Omitted Changed Skipped
+    BillableServiceInstances
     KeptAppVersionsCount""".split())
 
 

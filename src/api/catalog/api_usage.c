@@ -26,6 +26,7 @@ static void usage_render(const struct api_call *call, const struct sm_root *root
                          struct rk_json *json)
 {
     struct registry_counts counts = registry_counts(&root->registry);
+    const uint64_t registered = counts.instances;
 
     members_add(root, &counts);
     rk_json_object_begin(json);
@@ -33,6 +34,7 @@ static void usage_render(const struct api_call *call, const struct sm_root *root
     rk_json_member_u64(json, "Nodes", counts.nodes);
     rk_json_member_u64(json, "Services", counts.services);
     rk_json_member_u64(json, "ServiceInstances", counts.instances);
+    rk_json_member_u64(json, "BillableServiceInstances", registered);
     rk_json_object_end(json);
     rk_json_object_end(json);
 }

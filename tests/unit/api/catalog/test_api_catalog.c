@@ -216,20 +216,24 @@ static void expect_usage(const char *figures)
 START_TEST(usage_counts_what_the_catalog_lists)
 {
     set_two();
-    expect_usage("\"Nodes\":2,\"Services\":1,\"ServiceInstances\":2");
+    expect_usage(
+        "\"Nodes\":2,\"Services\":1,\"ServiceInstances\":2,\"BillableServiceInstances\":0");
     expect("PUT", "/v1/catalog/register",
            "{\"Node\":\"n1\",\"Address\":\"10.0.0.1\",\"Service\":{\"Service\":\"web\"}}", 200,
            "true");
     expect("PUT", "/v1/catalog/register",
            "{\"Node\":\"n3\",\"Address\":\"10.0.0.3\",\"Service\":{\"Service\":\"web\"}}", 200,
            "true");
-    expect_usage("\"Nodes\":3,\"Services\":2,\"ServiceInstances\":4");
+    expect_usage(
+        "\"Nodes\":3,\"Services\":2,\"ServiceInstances\":4,\"BillableServiceInstances\":2");
     expect("PUT", "/v1/catalog/register",
            "{\"Node\":\"n3\",\"Address\":\"10.0.0.3\",\"Service\":{\"Service\":\"consul\"}}", 200,
            "true");
-    expect_usage("\"Nodes\":3,\"Services\":2,\"ServiceInstances\":5");
+    expect_usage(
+        "\"Nodes\":3,\"Services\":2,\"ServiceInstances\":5,\"BillableServiceInstances\":3");
     expect("PUT", "/v1/catalog/deregister", "{\"Node\":\"n3\"}", 200, "true");
-    expect_usage("\"Nodes\":2,\"Services\":2,\"ServiceInstances\":3");
+    expect_usage(
+        "\"Nodes\":2,\"Services\":2,\"ServiceInstances\":3,\"BillableServiceInstances\":1");
 }
 END_TEST
 
