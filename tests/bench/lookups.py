@@ -118,7 +118,7 @@ def raftkv_command(build: str, port: int, has_acls: bool) -> list[str]:
 
 def consul_command(program: str, port: int, has_acls: bool) -> list[str]:
     settings = f"""disable_update_check = true
-        performance {{ raft_multiplier = 1 }} limits {{ http_max_conns_per_client = 20000 }}
+        performance {{ raft_multiplier = 1 }} limits {{ http_max_conns_per_client = 10500 }}
         acl {{ enabled = {json.dumps(has_acls)}, default_policy = "{'deny' if has_acls else 'allow'}" }}
         ports {{ http = {port}, server = {free_port()}, serf_lan = {free_port()}, serf_wan = -1,
                  dns = -1 }}"""

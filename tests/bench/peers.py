@@ -45,7 +45,7 @@ def consul_commands(work: str, ports: list[int]) -> list[list[str]]:
              f"-data-dir={work}/n{i}", f"-bind={HOST}", f"-client={HOST}", "-log-level=err",
              f"-retry-join={HOST}:{gossip[0]}", "-retry-interval=1s", "-hcl",
              f"""disable_update_check = true
-                 performance {{ raft_multiplier = 1 }} limits {{ http_max_conns_per_client = 20000 }}
+                 performance {{ raft_multiplier = 1 }} limits {{ http_max_conns_per_client = 1000 }}
                  ports {{ http = {port}, server = {free_port()}, serf_lan = {gossip[i]}, serf_wan = -1,
                           dns = -1, grpc_tls = -1 }}"""] for i, port in enumerate(ports)]
 
