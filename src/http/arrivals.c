@@ -76,10 +76,10 @@ static void add(struct http_arrivals *arrivals, int socket)
     RK_MAYBE(status != RK_OK); /* the server counts it */
 }
 
-void http_arrivals_enter(struct http_arrivals *arrivals, int socket, uint64_t now_ms)
+void http_arrivals_enter(struct http_arrivals *arrivals, int socket, uint64_t since_ms)
 {
     if (may_wait(&arrivals->server->options, socket)) {
-        rk_ring_push(&arrivals->waiting, &(struct arrival){socket, now_ms});
+        rk_ring_push(&arrivals->waiting, &(struct arrival){socket, since_ms});
     } else {
         add(arrivals, socket);
     }

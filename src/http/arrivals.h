@@ -24,13 +24,14 @@ struct http_arrivals {
 void http_arrivals_init(struct http_arrivals *arrivals, struct http_server *server);
 void http_arrivals_done(struct http_arrivals *arrivals); /* closes the waiting sockets */
 
-/* Takes ownership of an accepted socket, and queues it or adds it to the server. */
-void http_arrivals_enter(struct http_arrivals *arrivals, int socket, uint64_t now_ms);
+/* Takes ownership of an accepted socket, and queues it or adds it to the server. `since_ms` includes its time in the
+ * kernel's queue. */
+void http_arrivals_enter(struct http_arrivals *arrivals, int socket, uint64_t since_ms);
 
 /* Adds at most `count` connections to the server. Call it in each iteration while some wait. */
 void http_arrivals_admit(struct http_arrivals *arrivals, uint32_t count, uint64_t now_ms);
 
-/* Returns when the oldest waiting connection entered, or UINT64_MAX. */
+/* Returns the `since_ms` of the oldest waiting connection, or UINT64_MAX. */
 uint64_t http_arrivals_since_ms(const struct http_arrivals *arrivals);
 
 #endif

@@ -207,7 +207,8 @@ static void inbox_take(struct loop *loop, uint64_t now_ms)
     for (uint32_t i = 0; i < count; i++) {
         loop->taken_count += sockets[i] != INBOX_WAKE;
         if (sockets[i] != INBOX_WAKE && is_behind) {
-            http_arrivals_enter(&loop->arrivals, sockets[i], now_ms);
+            http_arrivals_enter(&loop->arrivals, sockets[i],
+                                rk_min_u64(loop->queued_since_ms, now_ms));
         } else if (sockets[i] != INBOX_WAKE) {
             const enum rk_status status = http_server_add(loop->server, sockets[i]);
             RK_MAYBE(status != RK_OK); /* counted there */

@@ -29,6 +29,7 @@ static struct loop_context contexts[LOOPS_COUNT];
 static void *context_pointers[LOOPS_COUNT];
 static struct rk_queue *held;     /* of struct http_exchange *: suspended */
 static _Atomic bool is_kept_busy; /* the loop that was asked for /busy */
+static _Atomic bool was_stuck;
 
 static void answer(struct http_exchange *exchange)
 {
@@ -44,6 +45,7 @@ static void on_request(void *context, struct http_exchange *exchange,
 {
     ((struct loop_context *)context)->requests_count++;
     while (strcmp(request->target, "/busy") == 0 && atomic_load(&is_kept_busy)) {
+        atomic_store(&was_stuck, true);
         (void)poll(NULL, 0, 1);
     }
     if (strncmp(request->target, "/later", 6) == 0) {
@@ -544,12 +546,13 @@ END_TEST
 
 START_TEST(stuck_loop_shows_since_when_clients_have_waited_to_be_accepted)
 {
-    /* A loop accepts 64 clients in an iteration. The request must be read while more are waiting, even if the library
+    /* A loop that is behind admits 32 clients in an iteration. The request must be read while more are waiting, even if the library
      * reads it an iteration or two after the accept. */
     enum { COUNT = 290, ASKER = 100, WAIT_MS = 200 };
     int fds[COUNT];
 
     options.loops_count = 1;
+    options.server.connections_max = 2 * COUNT; /* near the limit, nobody is held back */
     options.meters = rk_meters_new(1, 0);
     const struct rk_meter *meter = rk_meter_of(options.meters, RK_METER_HTTP, 0);
     create_loops();
@@ -557,14 +560,19 @@ START_TEST(stuck_loop_shows_since_when_clients_have_waited_to_be_accepted)
         fds[i] = dial();
     }
     atomic_store(&is_kept_busy, true);
-    ask(fds[ASKER], "/busy");
+    atomic_store(&was_stuck, false);
+    for (int i = 0; i < COUNT; i++) {
+        ask(fds[i], i == ASKER ? "/busy" : "/other");
+    }
     const uint64_t dialled_ms = rk_monotonic_ms();
     wait_for_ms(dialled_ms + WAIT_MS);
     ck_assert_int_eq(http_loops_start(loops), RK_OK);
-    while (meter->waiting_since_ms == 0 || meter->waiting_since_ms >= dialled_ms + WAIT_MS) {
+    while (!atomic_load(&was_stuck)) {
         ck_assert_uint_lt(rk_monotonic_ms(), dialled_ms + DEADLINE_MS);
         (void)poll(NULL, 0, 1);
     }
+    ck_assert_uint_gt(meter->waiting_since_ms, 0);
+    ck_assert_uint_lt(meter->waiting_since_ms, dialled_ms + WAIT_MS);
     atomic_store(&is_kept_busy, false);
     expect(fds[ASKER], "/busy");
     for (int i = 0; i < COUNT; i++) {
