@@ -154,12 +154,12 @@ static enum api_action log_begin(struct api_call *call, const struct node_view *
 
 static bool contains_any_case(struct rk_bytes text, struct rk_bytes part)
 {
-    for (uint32_t start = 0; start + part.size <= text.size; start++) {
+    for (uint32_t start = 0; start < text.size && start + part.size <= text.size; start++) {
         if (registry_equal_in_any_case((struct rk_bytes){text.data + start, part.size}, part)) {
             return true;
         }
     }
-    return false;
+    return part.size == 0;
 }
 
 /* A short word such as "ed" would also be the start of unrelated accessor IDs. */
