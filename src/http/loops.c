@@ -55,6 +55,7 @@ struct loop {
     uint32_t assigned_count;     /* sockets ever given to it; the accepting loop's own count */
     _Atomic uint32_t gone_count; /* of these, how many are closed */
     uint32_t taken_count;
+    _Atomic uint32_t passed_count; /* of those taken, how many no longer wait for the server */
     uint64_t queued_since_ms; /* of the oldest work left for the next iteration; UINT64_MAX: none */
     _Atomic uint64_t turned_at_ms;
     _Atomic uint64_t asked_at_ms; /* when a request of its own last had come or was worked on */
@@ -148,12 +149,24 @@ static void hand_out(struct http_loops *loops, int socket, uint64_t now_ms)
     loop->assigned_count++;
 }
 
+/* Sockets that no server has seen yet may be those of a client that is about to be refused. While they fill the port, a
+ * newcomer is better off in the kernel's queue than with a 429. */
+static bool is_full_of_unseen(struct http_loops *loops)
+{
+    bool has_unseen = false;
+
+    for (uint32_t i = 0; i < loops->count; i++) {
+        has_unseen |= loops->loops[i].assigned_count != loops->loops[i].passed_count;
+    }
+    return has_unseen && loop_for_next(loops) == NULL;
+}
+
 static void accept_waiting(struct http_loops *loops, uint64_t now_ms)
 {
     enum rk_status status = RK_OK;
     int count = ACCEPTS_PER_TURN_MAX;
 
-    for (int i = 0; i < count && status == RK_OK; i++) {
+    for (int i = 0; i < count && status == RK_OK && !is_full_of_unseen(loops); i++) {
         int socket = -1;
         status = http_listener_accept(loops->listener, &socket);
         if (status == RK_OK) {
@@ -243,8 +256,9 @@ static void publish(struct loop *loop)
     loop->queued_since_ms =
         rk_min_u64(loop->queued_since_ms, http_server_queued_since_ms(loop->server));
     rk_meter_waiting(loop->meter, loop->queued_since_ms == UINT64_MAX ? 0 : loop->queued_since_ms);
-    atomic_store(&loop->gone_count,
-                 loop->taken_count - counts.connections - loop->arrivals.waiting.count);
+    const uint32_t passed_count = loop->taken_count - loop->arrivals.waiting.count;
+    atomic_store(&loop->gone_count, passed_count - counts.connections);
+    atomic_store(&loop->passed_count, passed_count);
     atomic_store_explicit(&loop->connections, counts.connections, memory_order_relaxed);
     atomic_store_explicit(&loop->suspended, counts.suspended, memory_order_relaxed);
     atomic_store_explicit(&loop->requests, counts.requests, memory_order_relaxed);

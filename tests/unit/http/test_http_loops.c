@@ -584,6 +584,39 @@ START_TEST(stuck_loop_shows_since_when_clients_have_waited_to_be_accepted)
 }
 END_TEST
 
+START_TEST(newcomer_waits_while_unseen_connections_fill_the_port)
+{
+    options.loops_count = 2;
+    options.server.connections_max = 4;
+    open_loops();
+    atomic_store(&is_kept_busy, true);
+    atomic_store(&was_stuck, false);
+    const int leaving_fd = dial();
+    const int busy_fd = dial();
+    ask(busy_fd, "/busy");
+    const uint64_t deadline_ms = rk_monotonic_ms() + DEADLINE_MS;
+    while (!atomic_load(&was_stuck)) {
+        ck_assert_uint_lt(rk_monotonic_ms(), deadline_ms);
+        (void)poll(NULL, 0, 1);
+    }
+    const int kept_fd = dial();
+    const int unseen_fd = dial(); /* the second loop gets it */
+    const int new_fd = dial();
+    ask(new_fd, "/new");
+    ask(kept_fd, "/kept");
+    expect(kept_fd, "/kept"); /* so the first loop has had its chance to refuse */
+    ck_assert_int_eq(close(leaving_fd), 0);
+    expect(new_fd, "/new");
+    atomic_store(&is_kept_busy, false);
+    expect(busy_fd, "/busy");
+    const int fds[] = {busy_fd, kept_fd, unseen_fd, new_fd};
+    for (size_t i = 0; i < sizeof(fds) / sizeof(*fds); i++) {
+        ck_assert_int_eq(close(fds[i]), 0);
+    }
+    ck_assert_int_eq(http_loops_stop(loops, DEADLINE_MS), RK_OK);
+}
+END_TEST
+
 START_TEST(stop_cuts_off_what_nobody_completes)
 {
     open_loops();
@@ -680,6 +713,7 @@ TEST_SUITE(http_loops)
     tcase_add_test(tcase, draining_answers_what_is_in_flight_and_who_still_comes);
     tcase_add_test(tcase, stop_resets_nobody_who_was_let_in);
     tcase_add_test(tcase, stop_answers_what_was_sent_while_the_loop_stood_still);
+    tcase_add_test(tcase, newcomer_waits_while_unseen_connections_fill_the_port);
     tcase_add_test(tcase, stop_cuts_off_what_nobody_completes);
     tcase_add_test(tcase, stop_closes_idle_connections_at_once);
     tcase_add_test(tcase, idle_loop_turns_all_the_same);
