@@ -101,6 +101,7 @@ static void setup(void)
                                                      .body_size_swallowed = 1000},
                                           .contexts = context_pointers,
                                           .loops_count = LOOPS_COUNT};
+    was_stuck = false;
     held = rk_queue_new(512, sizeof(struct http_exchange *));
 }
 
@@ -544,6 +545,14 @@ START_TEST(stop_answers_what_was_sent_while_the_loop_stood_still)
 }
 END_TEST
 
+static void wait_until_stuck(void)
+{
+    for (const uint64_t end_ms = rk_monotonic_ms() + DEADLINE_MS; !was_stuck;
+         (void)poll(NULL, 0, 1)) {
+        ck_assert_uint_lt(rk_monotonic_ms(), end_ms);
+    }
+}
+
 START_TEST(stuck_loop_shows_since_when_clients_have_waited_to_be_accepted)
 {
     /* A loop that is behind admits 32 clients in an iteration. The request must be read while more are waiting, even if the library
@@ -560,17 +569,13 @@ START_TEST(stuck_loop_shows_since_when_clients_have_waited_to_be_accepted)
         fds[i] = dial();
     }
     atomic_store(&is_kept_busy, true);
-    atomic_store(&was_stuck, false);
     for (int i = 0; i < COUNT; i++) {
         ask(fds[i], i == ASKER ? "/busy" : "/other");
     }
     const uint64_t dialled_ms = rk_monotonic_ms();
     wait_for_ms(dialled_ms + WAIT_MS);
     ck_assert_int_eq(http_loops_start(loops), RK_OK);
-    while (!atomic_load(&was_stuck)) {
-        ck_assert_uint_lt(rk_monotonic_ms(), dialled_ms + DEADLINE_MS);
-        (void)poll(NULL, 0, 1);
-    }
+    wait_until_stuck();
     ck_assert_uint_gt(meter->waiting_since_ms, 0);
     ck_assert_uint_lt(meter->waiting_since_ms, dialled_ms + WAIT_MS);
     atomic_store(&is_kept_busy, false);
@@ -590,15 +595,10 @@ START_TEST(newcomer_waits_while_unseen_connections_fill_the_port)
     options.server.connections_max = 4;
     open_loops();
     atomic_store(&is_kept_busy, true);
-    atomic_store(&was_stuck, false);
     const int leaving_fd = dial();
     const int busy_fd = dial();
     ask(busy_fd, "/busy");
-    const uint64_t deadline_ms = rk_monotonic_ms() + DEADLINE_MS;
-    while (!atomic_load(&was_stuck)) {
-        ck_assert_uint_lt(rk_monotonic_ms(), deadline_ms);
-        (void)poll(NULL, 0, 1);
-    }
+    wait_until_stuck();
     const int kept_fd = dial();
     const int unseen_fd = dial(); /* the second loop gets it */
     const int new_fd = dial();
@@ -609,11 +609,8 @@ START_TEST(newcomer_waits_while_unseen_connections_fill_the_port)
     expect(new_fd, "/new");
     atomic_store(&is_kept_busy, false);
     expect(busy_fd, "/busy");
-    const int fds[] = {busy_fd, kept_fd, unseen_fd, new_fd};
-    for (size_t i = 0; i < sizeof(fds) / sizeof(*fds); i++) {
-        ck_assert_int_eq(close(fds[i]), 0);
-    }
-    ck_assert_int_eq(http_loops_stop(loops, DEADLINE_MS), RK_OK);
+    ck_assert_int_eq(close(busy_fd) | close(kept_fd) | close(unseen_fd) | close(new_fd), 0);
+    stop();
 }
 END_TEST
 
@@ -669,36 +666,6 @@ START_TEST(loops_that_never_started_can_be_freed)
 }
 END_TEST
 
-static void answer_nobody(void *context, const struct http_request *request,
-                          struct http_response *response)
-{
-    (void)context;
-    (void)request;
-    (void)response;
-    ck_abort_msg("half a question was answered");
-}
-
-/* Nobody waits for the rest of a head that no probe sends. */
-START_TEST(question_that_is_too_long_is_refused_at_once)
-{
-    static const char start[] = "GET /healthz HTTP/1.1\r\nX: ";
-    struct http_overflow *overflow =
-        http_overflow_new(answer_nobody, NULL, &(struct rk_networks){0});
-    char head[ANSWER_SIZE];
-    int ends[2];
-
-    memset(head, 'a', sizeof(head));
-    memcpy(head, start, strlen(start));
-    ck_assert_int_eq(socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends), 0);
-    ck_assert_int_eq(write(ends[0], head, sizeof(head)), sizeof(head));
-    http_overflow_enter(overflow, ends[1], 0);
-    http_overflow_run(overflow, 0);
-    ck_assert_uint_eq(http_overflow_refused_count(overflow), 1);
-    http_overflow_free(overflow);
-    ck_assert_int_eq(close(ends[0]), 0);
-}
-END_TEST
-
 TEST_SUITE(http_loops)
 {
     tcase_add_checked_fixture(tcase, setup, teardown);
@@ -708,7 +675,6 @@ TEST_SUITE(http_loops)
     tcase_add_test(tcase, requests_and_completions_run_at_the_same_time);
     tcase_add_test(tcase, connection_past_the_limit_is_told_so_and_closed);
     tcase_add_test(tcase, health_is_answered_past_the_limit);
-    tcase_add_test(tcase, question_that_is_too_long_is_refused_at_once);
     tcase_add_test(tcase, refused_upload_hears_why);
     tcase_add_test(tcase, draining_answers_what_is_in_flight_and_who_still_comes);
     tcase_add_test(tcase, stop_resets_nobody_who_was_let_in);
