@@ -37,6 +37,14 @@ with raftkv.start("shop", port=port) as instance:
     app.get("/")(lambda: fastapi.Response(instance.settings["v"]))
     uvicorn.run(raftkv.ASGIMiddleware(app), port=port)
 """
+SLOW_THREADS = """
+import threading, time
+def linger(frame, event, _, delays=[0.4, 0.8, 1.2]):  # the first thread to finish is the last to end
+    if event == "return" and frame.f_code.co_name == "run" and delays:
+        until = time.monotonic() + delays.pop()
+        while time.monotonic() < until: pass
+threading.setprofile(linger)
+"""
 PYDANTIC = """
 import pydantic, pydantic_settings, raftkv
 class Config(pydantic_settings.BaseSettings):
@@ -205,6 +213,16 @@ def test_uwsgi(world: World) -> None:
     servers = prepare(world, "uWSGI", "uwsgi")
     servers[1].command += " --lazy-apps"
     go_through_rollouts(servers)
+
+
+def test_uwsgi_master_has_no_thread_left_when_it_forks(world: World) -> None:
+    """uWSGI does not reset Python's global lock in a worker, which hangs if such a thread held it."""
+    server = prepare(world, "uWSGI", "uwsgi")[0]
+    module = server.directory / "shop/server.py"
+    module.write_text(f"{SLOW_THREADS}{module.read_text()}print('threads:', threading.active_count())\n")
+    server.launch()
+    server.expect(server.runs, ["a"] * 3)
+    server.expect_log("threads: 1\n")
 
 
 def test_uwsgi_worker_that_dies_counts_only_if_it_is_replaced(world: World) -> None:

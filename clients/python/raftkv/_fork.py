@@ -38,6 +38,18 @@ def let_child_settle() -> None:
         time.sleep(CHILD_DELAY_S)
 
 
+def await_threads(older: list[threading.Thread], timeout_s: float) -> None:
+    """Waits for the library's newer threads, which have been told to stop.
+
+    uWSGI does not reset Python's global lock after a fork, so a worker hangs if one of them still holds it.
+    """
+    deadline = time.monotonic() + timeout_s
+    for it in threading.enumerate():
+        is_stopping = isinstance(it, Timer) or it.name.startswith("raftkv-") and it.name != "raftkv-reporter"
+        if is_stopping and it not in older:
+            it.join(max(0, deadline - time.monotonic()))
+
+
 class Timer(threading.Timer):
     def run(self) -> None:
         pid = os.getpid()

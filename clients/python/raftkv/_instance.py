@@ -134,13 +134,14 @@ class Instance:
             self._worker.health, self._worker.output = "critical", "no worker has started"
             if self._rendezvous and _process.is_gunicorn():
                 _link.supervise()
+        older = threading.enumerate()
         self._join(is_forked=False, follows=not is_preloading)
         if is_preloading:  # a master must have no threads when it forks
             if isinstance(self._source, Link):
                 self._source.stop("", "preload")
             else:
                 self._source.stop()
-            self._source.wait()
+            _fork.await_threads(older, CLOSE_S + 1)
             self._pid, self._ready_pid, self._master_pid = 0, 0, os.getpid()
             self._worker.health, self._worker.output = health
         _process.instances.append(self)
