@@ -14,7 +14,7 @@ async function start() {
   await node.put('kv/left/a', MARKER);
   await node.put('apps/definition/shop', { Layers: [{ Name: 'left/' }] });
   await node.register('host', { ID: 'web', Service: MARKER });
-  await node.lock(MARKER, 'holder');
+  await node.lock(`jobs/${MARKER}`, 'holder'); // in a folder, or the list beside the editor would show the marker
   await node.fetch('/v1/apps/freeze/other', { method: 'PUT', headers: { ...node.headers, 'X-Raftkv-Message': 'Holiday' } });
   return { node, manager };
 }
