@@ -29,6 +29,8 @@ enum {
     OPEN_MS_MAX = 500,   /* a stop lets new ones in for no longer, quiet or not */
     HANDSHAKE_MS = 20,   /* those under way then may still end */
     ACCEPTS_PER_TURN_MAX = 64,
+    STUCK_MS =
+        2 * TURN_WAIT_MS_MAX, /* since a loop's last turn, which even an idle one takes sooner */
     LATE_MS = 100, /* a loop is behind if a full batch of connections has waited this long */
     /* A loop that is behind takes in far more than it serves, so that they wait where it can choose among them. */
     ADMITS_PER_TURN_MAX = 32,
@@ -138,10 +140,9 @@ static struct loop *loop_for_next(struct http_loops *loops)
     return sum < max ? best : NULL;
 }
 
-static void hand_out(struct http_loops *loops, int socket, uint64_t now_ms)
+/* `loop` is the result of loop_for_next(). */
+static void hand_out(struct http_loops *loops, struct loop *loop, int socket, uint64_t now_ms)
 {
-    struct loop *loop = loop_for_next(loops);
-
     if (loop == NULL || rk_queue_push(loop->inbox, &socket, 1) != RK_OK) {
         http_overflow_enter(loops->overflow, socket, now_ms);
         return;
@@ -150,15 +151,16 @@ static void hand_out(struct http_loops *loops, int socket, uint64_t now_ms)
 }
 
 /* Sockets that no server has seen yet may be those of a client that is about to be refused. While they fill the port, a
- * newcomer is better off in the kernel's queue than with a 429. */
-static bool is_full_of_unseen(struct http_loops *loops)
+ * newcomer is better off in the kernel's queue than with a 429. A stuck loop does not count, or probes would wait for it. */
+static bool has_unseen(const struct http_loops *loops, uint64_t now_ms)
 {
-    bool has_unseen = false;
-
     for (uint32_t i = 0; i < loops->count; i++) {
-        has_unseen |= loops->loops[i].assigned_count != loops->loops[i].passed_count;
+        const struct loop *loop = &loops->loops[i];
+        if (loop->assigned_count != loop->passed_count && now_ms < loop->turned_at_ms + STUCK_MS) {
+            return true;
+        }
     }
-    return has_unseen && loop_for_next(loops) == NULL;
+    return false;
 }
 
 static void accept_waiting(struct http_loops *loops, uint64_t now_ms)
@@ -166,14 +168,18 @@ static void accept_waiting(struct http_loops *loops, uint64_t now_ms)
     enum rk_status status = RK_OK;
     int count = ACCEPTS_PER_TURN_MAX;
 
-    for (int i = 0; i < count && status == RK_OK && !is_full_of_unseen(loops); i++) {
+    for (int i = 0; i < count && status == RK_OK; i++) {
+        struct loop *loop = loop_for_next(loops);
+        if (loop == NULL && has_unseen(loops, now_ms)) {
+            return;
+        }
         int socket = -1;
         status = http_listener_accept(loops->listener, &socket);
         if (status == RK_OK) {
             if (i == count - 1 && note_queue_age(&loops->loops[0], socket)) {
                 count = HTTP_ARRIVALS_PER_TURN_MAX;
             }
-            hand_out(loops, socket, now_ms);
+            hand_out(loops, loop, socket, now_ms);
         } else if (status == RK_BUSY) {
             atomic_fetch_add(&loops->turned_away, 1);
         }
@@ -351,7 +357,7 @@ static void close_listener(struct http_loops *loops, uint64_t now_ms)
         return;
     }
     while (http_listener_accept(loops->listener, &socket) == RK_OK) {
-        hand_out(loops, socket, now_ms);
+        hand_out(loops, loop_for_next(loops), socket, now_ms);
     }
     http_listener_close(loops->listener);
     loops->listener = NULL;

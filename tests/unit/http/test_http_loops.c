@@ -607,9 +607,13 @@ START_TEST(newcomer_waits_while_unseen_connections_fill_the_port)
     expect(kept_fd, "/kept"); /* so the first loop has had its chance to refuse */
     ck_assert_int_eq(close(leaving_fd), 0);
     expect(new_fd, "/new");
+    const int late_fd = dial(); /* it is not kept waiting for a loop that stays stuck */
+    ask(late_fd, "/late");
+    expect(late_fd, "429 Too Many Requests");
     atomic_store(&is_kept_busy, false);
     expect(busy_fd, "/busy");
-    ck_assert_int_eq(close(busy_fd) | close(kept_fd) | close(unseen_fd) | close(new_fd), 0);
+    ck_assert_int_eq(
+        close(busy_fd) | close(kept_fd) | close(unseen_fd) | close(new_fd) | close(late_fd), 0);
     stop();
 }
 END_TEST
