@@ -260,20 +260,10 @@ static bool node_wait(struct init *init, bool is_bootstrapping)
             reply_take_text(status, "not_ready_reason", reason, sizeof(reason));
         }
         json_decref(status);
-        if (is_ready) {
+        if (is_ready && is_bootstrapping) {
             struct call call = call_begin(site->cli, "GET", "/v1/acl/token/self", NULL);
-            is_ready = requests_send(&call, NULL) || !is_bootstrapping;
-            const bool is_unknown = call.response.status == HTTP_STATUS_FORBIDDEN;
+            is_ready = requests_send(&call, NULL);
             call_done(&call);
-            if (is_unknown && !is_bootstrapping) {
-                cli_note(site->cli,
-                         "the cluster does not know the token in %s/management.token; put a valid "
-                         "management token there, and repeat this command without --private. If "
-                         "you have none, see "
-                         "\"The last management token is lost\" in the manual",
-                         init->folder.text);
-                return false;
-            }
             (void)snprintf(reason, sizeof(reason), "it does not accept the management token yet");
         }
         if (is_ready) {
@@ -283,6 +273,23 @@ static bool node_wait(struct init *init, bool is_bootstrapping)
             return false;
         }
     }
+}
+
+static bool token_check(struct init *init)
+{
+    bool is_valid = false;
+    const bool is_known =
+        requests_check_token(&init->site, init->own.fields[INVITATION_TOKEN], &is_valid);
+
+    if (!is_known || is_valid) {
+        return is_known;
+    }
+    cli_note(init->site.cli,
+             "the cluster does not know the token in %s/management.token; put a valid management "
+             "token there, and repeat this command without --private. If you have none, see \"The "
+             "last management token is lost\" in the manual",
+             init->folder.text);
+    return false;
 }
 
 /* With `join`, a node that loses its data directory waits to be replaced instead of creating a second cluster. Any
@@ -348,8 +355,8 @@ static bool node_configure(struct init *init, const struct args *args)
     const bool is_started = renewal_is_needed(site, &init->own)
                                 ? renewal_run(site, &init->own, expires)
                                 : node_process_start(site);
-    if (!is_started || !node_wait(init, is_bootstrapping) || (wants_dns && !dns_enable(init)) ||
-        (could_bootstrap && !bootstrap_end(init))) {
+    if (!is_started || !node_wait(init, is_bootstrapping) || !token_check(init) ||
+        (wants_dns && !dns_enable(init)) || (could_bootstrap && !bootstrap_end(init))) {
         return false;
     }
     return (!node_process_needs_restart(site) ||

@@ -96,6 +96,7 @@ note "a management token that the cluster does not know"
 mv m1/private/management.token kept.token
 (umask 077 && echo 99999999-9999-4999-8999-999999999999 >m1/private/management.token)
 refused 'does not know the token in .*m1/private/management.token' init
+refused 'does not know the token in .*m1/private/management.token' raftkv cluster invite "n9=$NET.9" --dir m1
 mv kept.token m1/private/management.token
 init || fail "init with the right token"
 machines_finish
