@@ -9,19 +9,18 @@ import statistics
 import subprocess
 import sys
 import tempfile
-from pathlib import Path
 
 import locks
 from cluster import ask
 from harness.cases import check, same
 from harness.processes import HOST, cpu_s, resident_kib
+from load_generator import LOOKUP, generate
 from page import table
 from peers import Servers, started, version
 from programs import environment_prepare, go_build
 
 SYSTEMS = ("raftkv", "consul", "etcd")
 INSTANCES = 10
-LOOKUP = "/v1/health/service/web?passing"
 # What is counted, the operation of etcd_load.go, and the numbers of clients
 LOADS = (("Writes", "put", (1, 64, 256)), ("Linearizable reads", "get", (1, 64, 256)),
          (f"Lookups of {INSTANCES} instances", "list", (64,)))
@@ -47,19 +46,10 @@ def instances_register(servers: Servers) -> None:
 
 def load(servers: Servers, options: argparse.Namespace, operation: str, clients: int) -> list[float]:
     """Returns the requests per second, their p99 in ms, and the servers' CPU time for each in µs."""
-    if servers.system == "etcd":
-        command = [options.etcd_load, f"-endpoint={servers.leader}", f"-clients={clients}",
-                   f"-op={operation}", f"-seconds={options.seconds}"]
-    else:
-        script = Path(__file__).with_name("put.lua" if operation == "put" else "get.lua")
-        command = ["wrk", "-t1", f"-c{clients}", f"-d{options.seconds}s", "--timeout=5s", f"-s{script}",
-                   f"http://{servers.leader}"]
-    paths = {"get": "/v1/kv/bench/key-%06d?raw&consistent", "list": LOOKUP}
+    etcd_load = options.etcd_load if servers.system == "etcd" else None
     before = cpu_s(servers.processes)
-    output = subprocess.check_output(command, env=os.environ | {"GET_PATH": paths.get(operation, "")})
+    rate, p99_ms = generate(servers.leader, etcd_load, operation, clients, options.seconds)
     used_s = cpu_s(servers.processes) - before
-    rate, _, p99_ms, failed = map(float, output.split()[-4:])
-    check(rate > 0 and failed == 0, f"{servers.system}, {operation}: {failed:.0f} requests failed")
     return [rate, p99_ms, used_s / (rate * options.seconds) * 1e6]
 
 

@@ -21,6 +21,7 @@ from availability_events import Etcd, RaftKV
 from distance import separate
 from harness.cases import check, same
 from harness.waiting import pause, wait_for
+from load_generator import generate
 from programs import go_build
 from world import NET, Place, World, now
 
@@ -111,17 +112,8 @@ def distant(leader: Place, _: Place) -> list[float]:
 
 
 def puts(leader: Place, _: Place) -> list[float]:
-    """As in comparison.py, etcd gets its own client."""
-    script = Path(__file__).with_name("put.lua")
-    command = ["wrk", f"http://{leader.client}", "-t1", "-d3s", "--timeout=5s", f"-s{script}", "-c"]
-    if isinstance(leader, Etcd):
-        command = [go_build(WORK, "etcd_load"), "-endpoint", leader.client, "-seconds=3", "-clients"]
-
-    def rate(clients: int) -> float:
-        per_s, _, _, failed = subprocess.check_output([*command, str(clients)]).split()[-4:]
-        same(int(failed), 0, "failed puts")
-        return float(per_s)
-    return [rate(clients) for clients in CLIENTS]
+    etcd_load = go_build(WORK, "etcd_load") if isinstance(leader, Etcd) else None
+    return [generate(leader.client, etcd_load, "put", clients, 3)[0] for clients in CLIENTS]
 
 
 def failover(fault: Callable[[Place], None], leader: Place, follower: Place) -> list[float]:
