@@ -275,14 +275,10 @@ static bool node_wait(struct init *init, bool is_bootstrapping)
     }
 }
 
-static bool token_check(struct init *init)
+static bool token_check(const struct init *init)
 {
-    bool is_valid = false;
-    const bool is_known =
-        requests_check_token(&init->site, init->own.fields[INVITATION_TOKEN], &is_valid);
-
-    if (!is_known || is_valid) {
-        return is_known;
+    if (!requests_token_is_unknown(init->site.cli)) {
+        return true;
     }
     cli_note(init->site.cli,
              "the cluster does not know the token in %s/management.token; put a valid management "

@@ -98,23 +98,17 @@ static bool members_fetch(struct invite *invite, const struct args *args)
                             INVITATION_TOKEN) &&
         requests_connect(cli, list, args->ca != NULL ? args->ca : invite->ca.text,
                          secrets.fields[INVITATION_TOKEN]);
-    bool is_valid = false;
-    const bool is_known =
-        is_connected &&
-        requests_check_token(&invite->site, secrets.fields[INVITATION_TOKEN], &is_valid);
     invitation_done(&secrets);
-    if (is_known && !is_valid) {
+    if (!is_connected) {
+        return false;
+    }
+    invite->members = requests_fetch(&invite->site, "GET", "/v1/cluster/members?consistent", NULL);
+    if (invite->members == NULL && requests_token_is_unknown(cli)) {
         cli_note(cli,
                  "the cluster does not know the token in %s/management.token, which this command "
                  "always uses; put a valid management token there",
                  invite->folder.text);
-        return false;
-    }
-    if (is_known) {
-        invite->members =
-            requests_fetch(&invite->site, "GET", "/v1/cluster/members?consistent", NULL);
-    }
-    if (is_connected && invite->members == NULL) {
+    } else if (invite->members == NULL) {
         cli_note(cli, "to contact another member, pass --addr; to renew a certificate without a "
                       "working cluster, pass --renew");
         cli_note(cli,

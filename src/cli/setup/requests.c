@@ -5,6 +5,7 @@
 
 #include "base/equal.h"
 #include "base/net/http_status.h"
+#include "cli/classify.h"
 #include "cli/output.h"
 #include "encryption/key_file.h"
 
@@ -167,6 +168,16 @@ bool requests_check_token(struct site *site, const char *secret, bool *ret_is_va
     }
     call_done(&call);
     return is_known;
+}
+
+bool requests_token_is_unknown(const struct cli *cli)
+{
+    struct call call = call_begin(cli, "GET", "/v1/acl/token/self", NULL);
+    const bool is_unknown =
+        !requests_send(&call, NULL) && classify_error(&call.response) == ERROR_TOKEN_NOT_FOUND;
+
+    call_done(&call);
+    return is_unknown;
 }
 
 bool requests_check_keys(struct site *site, const char *path, bool *ret_has_key)

@@ -33,6 +33,8 @@ bool requests_create_token(struct site *site, json_t *fields, char ret[CREDENTIA
 bool requests_delete_tokens(struct site *site, const char *description);
 /* Finds out whether the cluster accepts `secret`, which may be "". */
 bool requests_check_token(struct site *site, const char *secret, bool *ret_is_valid);
+/* Asks once, and returns true only if a node says that it does not know the token in use. Prints nothing. */
+bool requests_token_is_unknown(const struct cli *cli);
 /* Finds out whether the key file at `path` has the key that the cluster encrypts with. */
 bool requests_check_keys(struct site *site, const char *path, bool *ret_has_key);
 
