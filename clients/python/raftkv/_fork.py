@@ -43,10 +43,11 @@ def await_threads(older: list[threading.Thread], timeout_s: float) -> None:
 
     uWSGI does not reset Python's global lock after a fork, so a worker hangs if one of them still holds it.
     """
-    deadline = time.monotonic() + timeout_s
-    for it in threading.enumerate():
-        is_stopping = isinstance(it, Timer) or it.name.startswith("raftkv-") and it.name != "raftkv-reporter"
-        if is_stopping and it not in older:
+    threads, deadline = threading.enumerate(), time.monotonic() + timeout_s
+    if any(it.name == "raftkv-reporter" for it in threads):  # it stays, and so do its own threads
+        return
+    for it in threads:
+        if it not in older and (isinstance(it, Timer) or it.name.startswith("raftkv-")):
             it.join(max(0, deadline - time.monotonic()))
 
 

@@ -141,7 +141,8 @@ class Instance:
                 self._source.stop("", "preload")
             else:
                 self._source.stop()
-            _fork.await_threads(older, CLOSE_S + 1)
+            self._source.wait()
+            _fork.await_threads(older, CLOSE_S)
             self._pid, self._ready_pid, self._master_pid = 0, 0, os.getpid()
             self._worker.health, self._worker.output = health
         _process.instances.append(self)
