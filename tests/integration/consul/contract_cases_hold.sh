@@ -7,7 +7,7 @@
 tap=contract_cases_hold.log.tap
 "$TESTS_DIR/contract/run.py" --only "${CASES:-}" "$RAFTKVD" "$WORK" --http-threads 2 "${TEST_FLAGS[@]}" >"$tap" &
 CHILDREN+=($!)
-wait $! || fail "$(grep -A 1 '^not ok' "$tap" || tail -n 20 "$tap")"
+wait $! || fail "$(grep -E '^(not ok|#)' "$tap" || tail -n 20 "$tap")"
 unset 'CHILDREN[-1]'
 note "$(grep '^ok' "$tap" | grep -vc '# SKIP') hold, $(grep -c '# SKIP' "$tap") are left out"
 finish

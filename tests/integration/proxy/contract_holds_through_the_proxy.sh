@@ -4,6 +4,6 @@
 . "$(dirname "$0")/../lib.sh"
 
 "$TESTS_DIR/contract/run.py" --only "${CASES:-}" --proxy "$RK_BUILD/raftkv" "$RAFTKVD" "$WORK" --http-threads 2 \
-    "${TEST_FLAGS[@]}" >"$WORK/tap" || fail "$(grep -A 1 '^not ok' "$WORK/tap" || tail -n 20 "$WORK/tap")"
+    "${TEST_FLAGS[@]}" >"$WORK/tap" || fail "$(grep -E '^(not ok|#)' "$WORK/tap" || tail -n 20 "$WORK/tap")"
 note "$(grep '^ok' "$WORK/tap" | grep -vc '# SKIP') hold"
 finish
