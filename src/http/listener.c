@@ -18,6 +18,7 @@
 #include "base/heap.h"
 #include "base/limits.h"
 #include "base/log.h"
+#include "base/net/socket_port.h"
 
 enum { ACCEPT_RETRIES_MAX = 16, PORT_TEXT_SIZE = 6 };
 
@@ -94,21 +95,6 @@ static int socket_open(const struct addrinfo *info, bool listens)
     return fd;
 }
 
-static uint16_t port_of(int socket)
-{
-    union {
-        struct sockaddr any;
-        struct sockaddr_in v4;
-        struct sockaddr_in6 v6;
-    } name = {.v6 = {.sin6_port = 0}};
-    socklen_t size = sizeof name;
-
-    if (getsockname(socket, &name.any, &size) != 0) {
-        return 0;
-    }
-    return ntohs(name.any.sa_family == AF_INET6 ? name.v6.sin6_port : name.v4.sin_port);
-}
-
 static int reserve_open(void)
 {
     return open("/dev/null", O_RDONLY | O_CLOEXEC);
@@ -122,7 +108,7 @@ static struct http_listener *listener_new(int socket)
                                        .twin = -1,
                                        .epoll = -1,
                                        .reserve = reserve_open(),
-                                       .port = port_of(socket)};
+                                       .port = rk_socket_port(socket)};
     return listener;
 }
 

@@ -10,6 +10,7 @@
 
 #include "base/assert.h"
 #include "base/heap.h"
+#include "base/net/socket_port.h"
 #include "network/link_tls.h"
 
 enum { WATCHED_STEP = 64 };
@@ -123,6 +124,17 @@ bool link_sockets_drop_idle(struct link_sockets *sockets, curl_socket_t socket)
     }
     link_sockets_unwatch(sockets, socket);
     return true;
+}
+
+void link_sockets_claim(struct link_sockets *sockets, uint16_t port)
+{
+    for (size_t i = 0; i < sockets->watched_count; i++) {
+        struct watched *watched = &sockets->watched[i];
+        if (watched->is_connection && watched->is_idle && rk_socket_port((int)i) == port) {
+            watched->is_idle = false;
+            link_sockets_unwatch(sockets, (int)i);
+        }
+    }
 }
 
 /* A socket that never connected can be closed without link_sockets_close(), and its descriptor may be a client's by now. */

@@ -35,6 +35,9 @@ void link_sockets_unwatch(struct link_sockets *sockets, curl_socket_t socket);
 /* For a socket with an event: if no request uses it, removes it from the set and returns true. */
 bool link_sockets_drop_idle(struct link_sockets *sockets, curl_socket_t socket);
 
+/* Says that a request uses the connection with this local port, although libcurl is not polling it. */
+void link_sockets_claim(struct link_sockets *sockets, uint16_t port);
+
 /* Ends all connections that no request uses, so that libcurl opens new ones. */
 void link_sockets_end_idle(const struct link_sockets *sockets);
 

@@ -153,7 +153,7 @@ static int on_send(void *context, char *remote_ip, char *local_ip, int remote_po
     (void)remote_ip;
     (void)snprintf(fetch->answer->local_address, RK_IP_TEXT_SIZE, "%s", local_ip);
     (void)remote_port;
-    (void)local_port;
+    fetch->unclaimed_port = (uint16_t)local_port;
     if (fetch->is_sent && fetch->is_write) {
         return CURL_PREREQFUNC_ABORT;
     }
@@ -192,6 +192,11 @@ static size_t on_body(char *data, size_t size, size_t count, void *context)
 
     fetch->is_paused = (fetch->is_streamed && fetch->answer->body.size >= CURL_MAX_WRITE_SIZE) ||
                        !proxy_answer_add_body(fetch->answer, part);
+    /* If the response came at once, libcurl has not asked to poll the kept connection, which still counts as idle. */
+    if (fetch->is_paused && fetch->unclaimed_port != 0) {
+        link_sockets_claim(fetch->sockets, fetch->unclaimed_port);
+        fetch->unclaimed_port = 0;
+    }
     progress_report(fetch);
     return fetch->is_paused ? CURL_WRITEFUNC_PAUSE : part.size;
 }
@@ -273,6 +278,7 @@ bool proxy_fetch_start(struct proxy_fetcher *fetcher, struct proxy_fetch *fetch,
 
     proxy_fetch_end(fetcher, fetch);
     fetch->is_sent = false;
+    fetch->sockets = &fetcher->sockets;
     fetch->socket = CURL_SOCKET_BAD;
     fetch->upload_ms = request != NULL ? request->http->body.size / UPLOAD_BYTES_PER_MS : 0;
     if (lookup_known(node, position, &fetch->resolve, fetch->error) != CURLE_OK) {

@@ -42,6 +42,8 @@ struct proxy_fetch {
     uint32_t upload_ms; /* extra time for the request's body, which a load balancer may hold */
 
     bool is_write;
+    uint16_t unclaimed_port; /* of the connection, until the first pause */
+    struct link_sockets *sockets;
     curl_socket_t socket;
     uint64_t delivered_size;    /* at the last proxy_fetch_has_progressed() */
     CURL *easy;                 /* NULL unless it is running */
