@@ -93,11 +93,6 @@ refuse() { # UNIT PROGRAM
 # Exits if the new PROGRAM fails when FLAG is put before the unit's arguments.
 unit_check() { # UNIT PROGRAM FLAG
     is_in_use "$1" || return 0
-    # dpkg may unpack a package before the libraries that it depends on.
-    if ! "$here/$2$suffix" --version >/dev/null; then
-        echo "raftkv: the settings of $1 were not checked, because the new $2 cannot run yet" >&2
-        return 0
-    fi
     systemctl daemon-reload # a reboot would also apply the drop-ins that systemd has not read yet
     trap copy_remove EXIT
     trap 'exit 1' HUP INT TERM

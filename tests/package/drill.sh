@@ -17,6 +17,7 @@ SYSTEMS=$WORK/$FORM
 RESULTS=$WORK/results
 APP=20 # runs the service, and keeps the copies
 BACKUPS=/var/lib/raftkv-backups
+APT_INSTALL='apt-get install --yes --reinstall --allow-downgrades --no-install-recommends' # new libraries are in apt's cache
 ETC=/etc/raftkv
 [ "$FORM" = package ] || ETC=/usr/local/etc/raftkv
 
@@ -31,7 +32,7 @@ release_install() { # old|new N...
     local n
     for n in "${@:2}"; do
         if [ "$FORM" = package ]; then
-            on "$n" "sudo dpkg --install /srv/$1.deb" || return
+            on "$n" "sudo $APT_INSTALL /srv/$1.deb" || return
         else
             on "$n" "rm -rf raftkv-*-linux-*; tar -xf /srv/$1.tar.gz; sudo raftkv-*-linux-*/install.sh" || return
         fi
@@ -74,7 +75,7 @@ previous_release_is_set_up() {
 
 # This system is not a member, because the test stops its node.
 upgrade_is_refused_if_the_node_would_not_start() {
-    local installer='dpkg --install /srv/new.deb'
+    local installer="$APT_INSTALL /srv/new.deb"
     systems_boot 4
     release_install old 4
     if [ "$FORM" = tarball ]; then

@@ -170,9 +170,11 @@ target_boots_and_ends() {
 
 # The image has the package's dependencies, but not the package. Its user can log in to every copy of it.
 cluster_image_is_prepared() {
-    local image=$WORK/image
+    local image=$WORK/image needs
     cp -a target "$image"
-    inside "$image" "${APT[@]}" satisfy "sudo, ${DRILL:+rsync, }openssh-server, $(dpkg-deb --field target/srv/old.deb Depends)"
+    needs=$(dpkg-deb --field target/srv/old.deb Pre-Depends Depends | cut -d ' ' -f 2- | paste -sd ,)
+    inside "$image" "${APT[@]}" satisfy "sudo, ${DRILL:+rsync, }openssh-server, $needs"
+    [ -z "$DRILL" ] || inside "$image" "${APT[@]}" install --download-only /srv/new.deb
     inside "$image" useradd --create-home --shell /bin/bash admin
     inside "$image" runuser -u admin -- ssh-keygen -q -t ed25519 -N '' -f /home/admin/.ssh/id_ed25519
     cp -p "$image"/home/admin/.ssh/{id_ed25519.pub,authorized_keys}
