@@ -73,22 +73,25 @@ exports['a drained instance counts as in maintenance, whatever its check says'] 
 
 exports['maintenance of both a node and its instance ends, or the page says what remains'] = async ({ page, node }) => {
   const drainNode = () => node.put('agent/maintenance?node=twice&enable=true');
+  const drainAgain = async () => {
+    await page.misses('.nodes button', 'End maintenance'); // or the next wait could see the earlier maintenance
+    await drainNode();
+    await page.sees('.nodes button', 'End maintenance');
+  };
   await node.register('twice', { Service: 'both', ID: 'both' });
   await node.put('agent/service/maintenance/both?node=twice&enable=true');
   await drainNode();
   await page.open(node, 'nodes?node=twice');
   await page.click('.nodes button', 'End maintenance');
   await page.sees('#toast .warn', '1 instance on it is still in maintenance');
-  await drainNode();
-  await page.sees('.nodes button', 'End maintenance');
+  await drainAgain();
   await page.click('.instances button', 'End maintenance');
   await page.click('dialog label', 'this instance');
   await page.isAccessible();
   await page.screenshot('end-maintenance');
   await page.click('dialog button', 'End');
   await page.sees('#toast .warn', 'remains for this instance.');
-  await drainNode();
-  await page.sees('.nodes button', 'End maintenance');
+  await drainAgain();
   await page.click('.instances button', 'End maintenance');
   await page.click('dialog button', 'End');
   await page.sees('#toast .good', 'Maintenance ended');
