@@ -276,7 +276,8 @@ def main():
     options = parser.parse_args()
     if options.commands:
         os.environ["PATH"] = f"{options.build}:{os.environ['PATH']}"
-        with tempfile.TemporaryDirectory() as folder:
+        # The proxies may still write here, until they end with the namespace.
+        with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as folder:
             os.chdir(folder)
             try:
                 cases = [case for case in cases_in(globals()) if setting("CASE", "") in case.__name__
