@@ -148,6 +148,12 @@ bool requests_delete_tokens(struct site *site, const char *description)
     return is_done;
 }
 
+/* A node also sends 403 for other reasons, such as a missing client certificate. */
+static bool response_rejects_token(const struct client_response *response)
+{
+    return classify_error(response) == ERROR_TOKEN_NOT_FOUND;
+}
+
 bool requests_check_token(struct site *site, const char *secret, bool *ret_is_valid)
 {
     struct credentials *credentials = &site->cli->credentials;
@@ -162,7 +168,7 @@ bool requests_check_token(struct site *site, const char *secret, bool *ret_is_va
     bool is_known = send_patiently(site, &call, NULL);
     *credentials = own;
     *ret_is_valid = call.response.status == HTTP_STATUS_OK;
-    if (is_known && !*ret_is_valid && call.response.status != HTTP_STATUS_FORBIDDEN) {
+    if (is_known && !*ret_is_valid && !response_rejects_token(&call.response)) {
         (void)call_refused(&call);
         is_known = false;
     }
@@ -173,8 +179,7 @@ bool requests_check_token(struct site *site, const char *secret, bool *ret_is_va
 bool requests_token_is_unknown(const struct cli *cli)
 {
     struct call call = call_begin(cli, "GET", "/v1/acl/token/self", NULL);
-    const bool is_unknown =
-        !requests_send(&call, NULL) && classify_error(&call.response) == ERROR_TOKEN_NOT_FOUND;
+    const bool is_unknown = !requests_send(&call, NULL) && response_rejects_token(&call.response);
 
     call_done(&call);
     return is_unknown;
