@@ -272,19 +272,15 @@ def main():
     parser.add_argument("build", type=Path, help="the absolute path of the build directory")
     parser.add_argument("--outage", type=int, required=True, help="seconds without a quorum")
     parser.add_argument("--commands", type=json.loads, help=argparse.SUPPRESS)
+    parser.add_argument("--folder", help=argparse.SUPPRESS)
     parser.add_argument("languages", nargs="+", choices=BUILDERS)
     options = parser.parse_args()
     if options.commands:
         os.environ["PATH"] = f"{options.build}:{os.environ['PATH']}"
-        # The proxies may still write here, until they end with the namespace.
-        with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as folder:
-            os.chdir(folder)
-            try:
-                cases = [case for case in cases_in(globals()) if setting("CASE", "") in case.__name__
-                         and (options.outage >= 60 or not case.__name__.startswith("test_slow_"))]
-                run_cases(cases, World(options.commands, options.outage))
-            finally:
-                sh("kill -9 $(cat n?/data/LOCK) || true")
+        os.chdir(options.folder)
+        cases = [case for case in cases_in(globals()) if setting("CASE", "") in case.__name__
+                 and (options.outage >= 60 or not case.__name__.startswith("test_slow_"))]
+        run_cases(cases, World(options.commands, options.outage))
     elif subprocess.run([*UNSHARE, "true"]).returncode != 0:
         print("SKIP: cannot create namespaces\n0 passed, 0 failed, 1 skipped")
     else:
@@ -294,7 +290,10 @@ def main():
             commands[name] = BUILDERS[name](folder)
         variables = {name: value for name, value in os.environ.items()
                      if not name.lower().endswith("_proxy") and name != "RK_LOOPBACK_ONLY"}
-        os.execvpe("unshare", [*UNSHARE, *sys.argv, "--commands", json.dumps(commands)], variables)
+        # The proxies write to the folder until their namespace has ended, so it is removed out here.
+        with tempfile.TemporaryDirectory() as path:
+            inner = [*sys.argv, "--commands", json.dumps(commands), "--folder", path]
+            sys.exit(subprocess.call([*UNSHARE, *inner], env=variables))
 
 
 main()
