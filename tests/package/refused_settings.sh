@@ -35,7 +35,9 @@ is_refused() { # PATTERN
     grep -E -- "$1" <<<"$said"
     test "$(stat -L -c %i "$PROGRAM")" = "$file"
     test "$(unit MainPID)" = "$pid"
-    eventually says '^no$' unit RefuseManualStop
+    # Until the package's guard has ended, a daemon-reload can still load its drop-ins.
+    eventually says '^inactive$' systemctl show --value --property=ActiveState raftkv-refused-upgrade
+    says '^no$' unit RefuseManualStop
     not says raftkv-check ls /run /run/systemd/system
 }
 
