@@ -1,7 +1,6 @@
 # One Makefile for the whole tree: each folder's module.am says what is built there.
 AM_CPPFLAGS = -I$(top_srcdir)/src -I$(top_builddir) -include config.h -MD -MP
-# The compilers of Debian 12 know C23 only as 2x.
-AM_CFLAGS = -std=gnu2x $(WARN_CFLAGS) $(SAN_CFLAGS) $(HARDEN_CFLAGS) $(SPEED_CFLAGS) $(LTO_CFLAGS)
+AM_CFLAGS = $(WARN_CFLAGS) $(SAN_CFLAGS) $(HARDEN_CFLAGS) $(SPEED_CFLAGS) $(LTO_CFLAGS)
 AM_LDFLAGS = $(SAN_CFLAGS) $(HARDEN_LDFLAGS) $(NO_LTO_LDFLAGS)
 ARFLAGS = cr
 AM_DISTCHECK_CONFIGURE_FLAGS = CC='$(CC)'

@@ -26,6 +26,18 @@ AC_DEFUN([RK_TRY_FLAGS], [
     CFLAGS=$rk_saved
   done])
 
+AC_MSG_CHECKING([whether $CC is GCC 16, clang 22 or later])
+AC_COMPILE_IFELSE([AC_LANG_SOURCE([[
+#if defined __clang__ ? __clang_major__ < 22 : __GNUC__ < 16
+#error too old
+#endif]])], [AC_MSG_RESULT([yes])], [AC_MSG_RESULT([no])
+  AC_MSG_ERROR([$CC is too old: set CC to GCC 16 (https://gcc.gnu.org/install/) or clang 22])])
+dnl The language is part of CC, so that it also applies to the test helpers that have flags of their own.
+CC="$CC -std=gnu23"
+dnl Commands are unions, and code sets their fields after an initializer that names a smaller member. GCC leaves the
+dnl rest of such a union undefined, which would replicate bytes of the stack. clang zeroes it, and lacks the flag.
+RK_TRY_FLAGS([CC], [-fzero-init-padding-bits=unions])
+
 PKG_CHECK_MODULES([SQLITE], [sqlite3 >= 3.35])
 PKG_CHECK_MODULES([MHD], [libmicrohttpd >= 0.9.71])
 PKG_CHECK_MODULES([CURL], [libcurl >= 7.87])
@@ -90,9 +102,9 @@ AS_IF([test "$enable_deep_checks" = yes],
 
 dnl Hardening flags are for release builds. Sanitizer builds have their own checks.
 AS_IF([test -z "$SAN_CFLAGS"], [
-  RK_TRY_FLAGS([HARDEN_CFLAGS], [-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2 -fstack-protector-strong -fstack-clash-protection -fcf-protection -fPIE])
+  RK_TRY_FLAGS([HARDEN_CFLAGS], [-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=3 -fstack-protector-strong -fstack-clash-protection -fcf-protection -fPIE])
   RK_TRY_FLAGS([HARDEN_LDFLAGS], [-pie -Wl,-z,relro -Wl,-z,now])
-  AS_CASE([$CFLAGS], [*-O0*], [HARDEN_CFLAGS=`AS_ECHO(["$HARDEN_CFLAGS"]) | sed 's/-D_FORTIFY_SOURCE=2//'`])])
+  AS_CASE([$CFLAGS], [*-O0*], [HARDEN_CFLAGS=`AS_ECHO(["$HARDEN_CFLAGS"]) | sed 's/-D_FORTIFY_SOURCE=3//'`])])
 
 dnl Each node handles only a few requests between context switches, so it gains noticeably from compact code with
 dnl direct calls. With LTO, the objects also contain ordinary machine code, which lets all programs other than raftkvd

@@ -117,7 +117,7 @@ asan_build() { # MAKE_ARGUMENT...
 }
 
 tsan_build() { # TARGET...
-    configure_in "$tmp/tsan" CC=clang CFLAGS='-O1 -g1' --enable-sanitize=thread && build "$@"
+    configure_in "$tmp/tsan" CC=clang-22 CFLAGS='-O1 -g1' --enable-sanitize=thread && build "$@"
 }
 
 # ---- Running and counting ----
@@ -218,10 +218,10 @@ changed_files_are_analyzed() {
 }
 
 format_lint() {
-    if command -v clang-format-14 >/dev/null; then
+    if command -v clang-format-22 >/dev/null; then
         as_one_test scripts/check-format
     else
-        as_skipped "checking the format needs clang-format 14"
+        as_skipped "checking the format needs clang-format 22"
     fi
 }
 
@@ -373,7 +373,7 @@ stage_tsan-rest() {
 
 # libFuzzer gets edge coverage only, because tracing adds a call to every comparison.
 stage_fuzz() {
-    configure_in "$tmp/fuzz" CC=clang CFLAGS='-O1 -g1 -fno-sanitize-coverage=trace-cmp,indirect-calls' --enable-fuzz &&
+    configure_in "$tmp/fuzz" CC=clang-22 CFLAGS='-O1 -g1 -fno-sanitize-coverage=trace-cmp,indirect-calls' --enable-fuzz &&
         make_reporting check-fuzz -j"$jobs" FUZZ_SECONDS="${FUZZ_SECONDS:-4}" SEED="${SEED:-1}"
 }
 

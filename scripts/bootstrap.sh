@@ -16,14 +16,10 @@ build='autoconf automake make gcc libc6-dev pkgconf libsqlite3-dev libmicrohttpd
     libcurl4-openssl-dev libgnutls28-dev libisal-dev libjansson-dev libldns-dev libmsgpack-dev libunistring-dev
     libyaml-dev zlib1g-dev check curl jq'
 test='openssl python3 python3-yaml python3-dnspython bind9-dnsutils iproute2 procps ca-certificates json-schema-test-suite'
-check="$test universal-ctags mandoc shellcheck binutils patch python3-consul e2fsprogs git"
-# scripts/check-format needs clang-format 14, which later releases do not have.
-if grep -qsx VERSION_CODENAME=bookworm /etc/os-release; then
-    check="$check clang-format"
-fi
+check="$test universal-ctags mandoc shellcheck binutils patch python3-consul e2fsprogs git clang-format-22"
 site='mkdocs python3-cmarkgfm libjs-lunr'
-asan='clang libclang-rt-dev'
-ci='ccache xz-utils zsh fish clang-tidy flake8 mypy eslint node-v8-compile-cache
+asan='clang-22 libclang-rt-22-dev llvm-22'
+ci='ccache xz-utils zsh fish clang-tidy-22 flake8 mypy eslint node-v8-compile-cache
     node-typescript chromium prometheus debootstrap systemd-container musl-tools python3-pip python3-setuptools
     python3-wheel'
 clients='knot-dnsutils dnsmasq-base gunicorn haproxy nginx patroni python3-gevent python3-jsonschema

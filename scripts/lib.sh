@@ -111,7 +111,7 @@ tree_configure() {
 # finds the other's objects in ccache.
 asan_configure() {
     export CCACHE_NOHASHDIR=1
-    tree_configure build-asan CC=clang CFLAGS='-O1 -g1 -fdebug-compilation-dir=.' --enable-werror \
+    tree_configure build-asan CC=clang-22 CFLAGS='-O1 -g1 -fdebug-compilation-dir=.' --enable-werror \
         --enable-sanitize=address,undefined --enable-test-hooks
 }
 

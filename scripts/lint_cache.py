@@ -49,7 +49,7 @@ class Linter:
 
 class ClangTidy(Linter):
     def __init__(self, build: str, options: list[str]) -> None:
-        super().__init__("clang-tidy")
+        super().__init__("clang-tidy-22")
         flags = Path("compile_flags.txt").read_text().splitlines()
         flags += shlex.split(subprocess.check_output(["pkg-config", "--cflags", "check"], text=True))
         self.identity += [flags, options]

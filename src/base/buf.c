@@ -83,8 +83,7 @@ uint8_t *rk_buf_extend(struct rk_buf *buf, size_t size)
     if (size > buf->capacity - buf->size) {
         grow(buf, buf->size + size);
     }
-    /* Without the test of `size`, gcc 14 warns that callers overflow `nothing`. */
-    uint8_t *place = size == 0 && buf->data == NULL ? nothing : buf->data + buf->size;
+    uint8_t *place = buf->data == NULL ? nothing : buf->data + buf->size;
     buf->size += size;
     return place;
 }

@@ -10,9 +10,7 @@ struct omap_step {
     uint32_t slot;          /* branch: of the child on the path */
 };
 
-/* From the root down to a leaf. Steps are structs, not two arrays: for a loop over two arrays of
- * different stride gcc 12.2 makes an address out of a null base, takes the access for one to NULL,
- * hence the function for free of effects, and drops calls of it. */
+/* From the root down to a leaf. */
 struct omap_path {
     uint32_t depth;
     bool found; /* the leaf's slot holds the key */

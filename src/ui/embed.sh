@@ -1,5 +1,5 @@
 #!/bin/sh
-# embed.sh NAME FILE... -- prints the C source of the array NAME (files.h), with POSIX tools alone.
+# embed.sh NAME FILE... -- prints the C source of the array NAME (files.h).
 set -eu
 
 type_of() {
@@ -21,7 +21,7 @@ for file in "$@"; do
     sum=$(cksum <"$file")
     size=${sum##* }
     printf '{"%s", "%s", "\\"%s-%s\\"", (const unsigned char[]){\n' "${file##*/}" "$type" "${sum%% *}" "$size"
-    od -An -v -tu1 "$file" | sed 's/[0-9][0-9]*/&,/g'
+    echo "#embed \"$file\" suffix(,)"
     echo "0}, $size},"
 done
 echo '{0}};'

@@ -57,7 +57,7 @@ for reused in 0 1; do
 done
 
 # Only CI installs clang-tidy.
-command -v clang-tidy >/dev/null || exit 0
+command -v clang-tidy-22 >/dev/null || exit 0
 linter=(clang-tidy "$PWD/build") files=(src/other.c src/deep/main.c)
 flags='-Isrc\n-isystem\nsystem\n-include\nconfig.h'
 printf '%b\n' "$flags" -DFLAG=1 >compile_flags.txt
