@@ -61,10 +61,7 @@ static void respond_out_of_range(enum api_parameter parameter, const char *value
     parameter_append_legal(parameter, &response->body);
 }
 
-#define NO_OTHER(name)                                                           \
-    {                                                                            \
-        .status = 400, .text = name " is not supported: only \"default\" exists" \
-    }
+#define NO_OTHER(name) {.status = 400, .text = name " is not supported: only \"default\" exists"}
 
 /* A parameter without an entry here gets a generic error that describes the valid values. */
 static const struct fault {
@@ -100,14 +97,13 @@ static const struct fault {
 
 /* Only a DURATION has a signed field. */
 static const bool parameter_is_duration[API_PARAMETERS_COUNT] = {
-#define API_ROW(member, name, type) \
-    _Generic((API_MEMBER_##type){0}, int64_t : true, default : false),
+#define API_ROW(member, name, type) _Generic((API_MEMBER_##type){0}, int64_t: true, default: false),
     API_PARAMETERS(API_ROW)
 #undef API_ROW
 };
 
 static const bool parameter_is_boolean[API_PARAMETERS_COUNT] = {
-#define API_ROW(member, name, type) _Generic((API_MEMBER_##type){0}, bool : true, default : false),
+#define API_ROW(member, name, type) _Generic((API_MEMBER_##type){0}, bool: true, default: false),
     API_PARAMETERS(API_ROW)
 #undef API_ROW
 };

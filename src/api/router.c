@@ -153,9 +153,9 @@ enum route_match route_find(struct rk_bytes path, enum http_method method,
 
 const char *route_method_name(enum http_method method)
 {
-    static const char *const names[] = {
-        [HTTP_GET] = "GET",   [HTTP_PUT] = "PUT",   [HTTP_DELETE] = "DELETE",
-        [HTTP_POST] = "POST", [HTTP_HEAD] = "HEAD", [HTTP_PATCH] = "PATCH"};
+    static const char *const names[] = {[HTTP_GET] = "GET",       [HTTP_PUT] = "PUT",
+                                        [HTTP_DELETE] = "DELETE", [HTTP_POST] = "POST",
+                                        [HTTP_HEAD] = "HEAD",     [HTTP_PATCH] = "PATCH"};
 
     RK_ASSERT(method <= HTTP_PATCH && names[method] != NULL);
     return names[method];

@@ -103,7 +103,7 @@ struct runs {
         uint64_t bytes;
         bool is_used;
         bool is_secret;
-    } * slots;
+    } *slots;
     uint32_t capacity; /* a power of two, and more than twice their number */
     uint32_t size;     /* of a run */
 };

@@ -6,10 +6,7 @@
 #include "base/text/parse.h"
 #include "base/utf8.h"
 
-#define BYTES(literal)                                                  \
-    {                                                                   \
-        .data = (const uint8_t *)(literal), .size = sizeof(literal) - 1 \
-    }
+#define BYTES(literal) {.data = (const uint8_t *)(literal), .size = sizeof(literal) - 1}
 
 enum { PART_SIZE_MAX = 512 * 1024 }; /* enough for any configuration and code after encoding */
 enum { ERROR_PART_SIZE_MAX = 400 };

@@ -137,7 +137,7 @@ void rk_buf_append_hex64(struct rk_buf *buf, uint64_t value)
 {
     uint8_t digits[HEX64_DIGITS];
     for (size_t i = HEX64_DIGITS; i > 0; i--) {
-        digits[i - 1] = (uint8_t) "0123456789abcdef"[value & 15];
+        digits[i - 1] = (uint8_t)"0123456789abcdef"[value & 15];
         value >>= 4;
     }
     rk_buf_append(buf, digits, sizeof(digits));

@@ -11,8 +11,8 @@ void probe_grpc_request(const char *service, struct rk_buf *buf)
     const uint8_t field[] = {FIELD_1 | WIRE_SIZED, (uint8_t)(is_long ? size | VARINT_MORE : size),
                              (uint8_t)(size >> 7)};
     const size_t field_size = is_long ? 3 : 2;
-    const uint8_t prefix[PREFIX_SIZE] = {
-        [3] = (uint8_t)((field_size + size) >> 8), [4] = (uint8_t)(field_size + size)};
+    const uint8_t prefix[PREFIX_SIZE] = {[3] = (uint8_t)((field_size + size) >> 8),
+                                         [4] = (uint8_t)(field_size + size)};
 
     rk_buf_append(buf, prefix, sizeof prefix);
     rk_buf_append(buf, field, field_size);

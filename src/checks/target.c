@@ -3,10 +3,7 @@
 #include <string.h>
 #include <strings.h>
 
-#define V4(...)                        \
-    {                                  \
-        [10] = 0xff, 0xff, __VA_ARGS__ \
-    }
+#define V4(...) {[10] = 0xff, 0xff, __VA_ARGS__}
 
 enum { V4_AT = 12, V4_BITS = 8 * V4_AT };
 

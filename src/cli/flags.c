@@ -153,11 +153,8 @@ static bool separator_store(const char *value, void *field)
     static const struct flag_type type_##type = {store, expected};
 FLAG_TYPES(TYPE_ROW)
 
-#define IN(names, ...)                         \
-    {                                          \
-        .commands = names, .help = __VA_ARGS__ \
-    }
-#define USES(...)                  .uses = ((const struct flag_use[]){__VA_ARGS__, {.commands = NULL}})
+#define IN(names, ...) {.commands = names, .help = __VA_ARGS__}
+#define USES(...)      .uses = ((const struct flag_use[]){__VA_ARGS__, {.commands = NULL}})
 #define SWITCH_ROW(id, name_, ...) [ARGS_##id] = {.name = name_, .help = __VA_ARGS__},
 #define VALUE_ROW(id, name_, placeholder_, kind, field, ...)     \
     [ARGS_##id] = {.name = name_,                                \

@@ -80,7 +80,7 @@ static bool list_holds(struct filter *filter, const struct filter_match *match,
 
     rk_json_walk_begin(&walk, list);
     while (rk_json_walk_element(&walk, &element)) {
-        if (match->operator== FILTER_EMPTY) {
+        if (match->operator == FILTER_EMPTY) {
             return false;
         }
         if (element.kind == RK_JSON_TEXT &&
@@ -88,7 +88,7 @@ static bool list_holds(struct filter *filter, const struct filter_match *match,
             return true;
         }
     }
-    return match->operator== FILTER_EMPTY;
+    return match->operator == FILTER_EMPTY;
 }
 
 static bool map_holds(struct filter *filter, const struct filter_match *match,
@@ -98,7 +98,7 @@ static bool map_holds(struct filter *filter, const struct filter_match *match,
     struct rk_json_walk walk;
     struct rk_bytes name;
 
-    if (match->operator!= FILTER_EMPTY) {
+    if (match->operator != FILTER_EMPTY) {
         return filter_member(filter, map, match->value, &value);
     }
     rk_json_walk_begin(&walk, map);
@@ -111,7 +111,8 @@ static bool nothing_holds(struct filter_match *match)
     if (match->kind == RK_JSON_TEXT) {
         return text_holds(match, (struct rk_bytes){.data = (const uint8_t *)""});
     }
-    return match->operator== FILTER_EMPTY ||(match->operator== FILTER_EQUAL && match->number == 0);
+    return match->operator == FILTER_EMPTY ||
+           (match->operator == FILTER_EQUAL && match->number == 0);
 }
 
 static bool number_holds(const struct filter_match *match, const struct rk_json_value *value)
@@ -146,7 +147,7 @@ static bool holds(struct filter *filter, struct filter_match *match,
 static bool takes_missing(struct filter_match *match)
 {
     if (match->is_key) {
-        return (match->operator== FILTER_EMPTY) != match->is_negated;
+        return (match->operator == FILTER_EMPTY) != match->is_negated;
     }
     return nothing_holds(match) != match->is_negated;
 }
@@ -214,7 +215,7 @@ bool filter_key_next(const struct filter *filter, uint32_t *position, struct fil
             return true;
         }
         if (match->parts_count == 1 && match->kind == RK_JSON_OBJECT &&
-            match->operator== FILTER_HOLDS) {
+            match->operator == FILTER_HOLDS) {
             *ret = (struct filter_key){.map = parts[0], .name = match->value};
             return true;
         }
@@ -241,7 +242,7 @@ static const char *match_fault(struct filter *filter, const struct rk_json_value
 {
     const char *reason = filter_shape_fault(filter, shape, match);
 
-    if (reason == NULL && match->operator== FILTER_MATCHES) {
+    if (reason == NULL && match->operator == FILTER_MATCHES) {
         match->regexp = regexp_new(match->value, &reason);
     }
     return reason;

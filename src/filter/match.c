@@ -108,7 +108,7 @@ static bool take_in(struct filter_lexer *lexer, struct filter_match *match, cons
 {
     uint8_t *from = lexer->at;
 
-    match->operator= FILTER_HOLDS;
+    match->operator = FILTER_HOLDS;
     match->is_negated = lex_next_word(lexer, "not");
     if (!lex_next_word(lexer, "in")) {
         lexer->at = from;
@@ -128,7 +128,7 @@ static bool take_equality(struct filter_lexer *lexer, struct filter_match *match
     if ((first == '=' || first == '!') && lexer->at + 1 < lexer->end && lexer->at[1] == '=') {
         lexer->at += 2;
         (void)lex_blanks(lexer);
-        match->operator= FILTER_EQUAL;
+        match->operator = FILTER_EQUAL;
         match->is_negated = first == '!';
         return true;
     }
@@ -138,7 +138,7 @@ static bool take_equality(struct filter_lexer *lexer, struct filter_match *match
 
 static bool take_is_empty(struct filter_lexer *lexer, struct filter_match *match)
 {
-    match->operator= FILTER_EMPTY;
+    match->operator = FILTER_EMPTY;
     match->is_negated = lex_next_word(lexer, "not");
     return lex_next_word(lexer, "empty") || lex_fail(lexer, "expected empty");
 }
@@ -158,7 +158,7 @@ static bool take_operation(struct filter_lexer *lexer, struct filter_match *matc
     match->is_negated = lex_next_word(lexer, "not");
     const bool is_contained = lex_next_word(lexer, "contains");
     if (is_contained || lex_next_word(lexer, "matches")) {
-        match->operator= is_contained ? FILTER_HOLDS : FILTER_MATCHES;
+        match->operator = is_contained ? FILTER_HOLDS : FILTER_MATCHES;
         return (lex_blanks(lexer) || lex_fail(lexer, "expected a space")) &&
                take_value(lexer, &match->value);
     }

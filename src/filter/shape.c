@@ -76,16 +76,16 @@ static const char *operator_fault(struct filter *filter, const struct rk_json_va
         return NULL;
     }
     if (is_set(filter, found)) {
-        return match->operator== FILTER_HOLDS || match->operator== FILTER_EMPTY
+        return match->operator == FILTER_HOLDS || match->operator == FILTER_EMPTY
                    ? NULL
                    : "a list or map supports only the operators in, contains and is empty";
     }
     if (found->kind == RK_JSON_ARRAY) {
-        return match->operator== FILTER_EMPTY
+        return match->operator == FILTER_EMPTY
                    ? NULL
                    : "a list of objects supports only the operator is empty";
     }
-    if (match->operator!= FILTER_EQUAL || found->kind == RK_JSON_OBJECT) {
+    if (match->operator != FILTER_EQUAL || found->kind == RK_JSON_OBJECT) {
         return "the selected field does not support this operator";
     }
     const bool is_read = found->kind == RK_JSON_BOOL ? read_truth(match->value, &match->number)

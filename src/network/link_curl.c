@@ -457,7 +457,7 @@ uint64_t link_deadline_ms(const struct link *link)
     uint64_t deadline_ms =
         earlier(earlier(link->unresolved_at_ms, link->expire_at_ms), link->prefetch_at_ms);
 
-    for (int class = 0; class < LINK_CLASSES; class ++) {
+    for (int class = 0; class < LINK_CLASSES; class++) {
         if (link->channels[class].timer_at_ms < deadline_ms) {
             deadline_ms = link->channels[class].timer_at_ms;
         }
@@ -545,7 +545,7 @@ static void run_channels(struct link *link, uint64_t now_ms)
     if (link->unresolved_at_ms <= now_ms) {
         run_unresolved(link);
     }
-    for (int class = 0; class < LINK_CLASSES; class ++) {
+    for (int class = 0; class < LINK_CLASSES; class++) {
         struct link_channel *channel = &link->channels[class];
         if (channel->timer_at_ms <= now_ms) {
             link_channel_run_timer(channel);
@@ -608,9 +608,9 @@ struct link *link_new(const struct link_options *options)
     link->expire_at_ms = UINT64_MAX;
     link->prefetch_at_ms = options->peer_address != NULL ? 0 : UINT64_MAX;
     link->headers = make_headers();
-    for (int class = 0; class < LINK_CLASSES; class ++) {
+    for (int class = 0; class < LINK_CLASSES; class++) {
         link->channels[class].on_use = on_use;
-        link_channel_open(&link->channels[class], (enum link_class) class, &link->sockets,
+        link_channel_open(&link->channels[class], (enum link_class)class, &link->sockets,
                           options->connections_max);
     }
     return link;
@@ -636,7 +636,7 @@ void link_free(struct link *link)
     }
     free_all(link->under_way);
     free_all(link->idle);
-    for (int class = 0; class < LINK_CLASSES; class ++) {
+    for (int class = 0; class < LINK_CLASSES; class++) {
         (void)curl_multi_cleanup(link->channels[class].multi);
     }
     curl_slist_free_all(link->headers);

@@ -22,7 +22,7 @@
 #define IPV6_HEAD                                                                    \
     H16_COLON "{6}|::" H16_COLON "{5}|" UP_TO(0) H16_COLON "{4}|" UP_TO(1) H16_COLON \
         "{3}|" UP_TO(2) H16_COLON "{2}|" UP_TO(3) H16_COLON "|" UP_TO(4)
-#define IPV6             "((" IPV6_HEAD ")(" H16_COLON H16 "|" IPV4 ")|" UP_TO(5) H16 "|" UP_TO(6) ")"
+#define IPV6 "((" IPV6_HEAD ")(" H16_COLON H16 "|" IPV4 ")|" UP_TO(5) H16 "|" UP_TO(6) ")"
 #define URI_BYTE(others) "([-\\w.~!$&'()*+,;=" others "]|%[a-f\\d]{2})"
 #define SCHEME           "[a-z][-a-z\\d+.]*:"
 #define AUTHORITY        "//(" URI_BYTE(":") "*@)?(\\[[a-f\\d:.]+\\]|" URI_BYTE("") "*)(:\\d*)?"

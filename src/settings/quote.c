@@ -49,7 +49,7 @@ void quote_escape(struct rk_buf *out, uint32_t code)
 {
     rk_buf_append_text(out, "\\u");
     for (uint32_t shift = 16; shift > 0; shift -= 4) {
-        rk_buf_append_byte(out, (uint8_t) "0123456789ABCDEF"[code >> (shift - 4) & 15]);
+        rk_buf_append_byte(out, (uint8_t)"0123456789ABCDEF"[code >> (shift - 4) & 15]);
     }
 }
 

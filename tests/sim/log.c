@@ -99,7 +99,7 @@ static uint32_t size_class(uint32_t count)
 {
     uint32_t class = 0;
     while (1U << class < count) {
-        class ++;
+        class++;
     }
     return class;
 }

@@ -411,13 +411,17 @@ static void acl_delete_finish(struct api_call *call, const struct sm_result *res
 }
 
 #define PARAMETERS_WRITE (PARAMETERS_LOCAL | PARAMETERS_NAMESPACE | PARAMETER(pretty))
-#define CHANGE(method_, path_, rest_, verb, more)                                            \
-    {                                                                                        \
-        .method = (method_), .path = (path_), .needs = NEEDS(ACL, WRITE), .is_of_acl = true, \
-        .takes_message = true, .rest = (rest_), .rest_is_name = true,                        \
-        .parameters = PARAMETERS_WRITE | (more), .begin = verb##_begin,                      \
-        .finish_write = acl_##verb##_finish                                                  \
-    }
+#define CHANGE(method_, path_, rest_, verb, more) \
+    {.method = (method_),                         \
+     .path = (path_),                             \
+     .needs = NEEDS(ACL, WRITE),                  \
+     .is_of_acl = true,                           \
+     .takes_message = true,                       \
+     .rest = (rest_),                             \
+     .rest_is_name = true,                        \
+     .parameters = PARAMETERS_WRITE | (more),     \
+     .begin = verb##_begin,                       \
+     .finish_write = acl_##verb##_finish}
 
 const struct api_route acl_routes[] = {
     {.method = HTTP_PUT,

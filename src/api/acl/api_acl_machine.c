@@ -287,12 +287,15 @@ static void invitation_finish(struct api_call *call, const struct sm_result *res
     }
 }
 
-#define INVITATION(method_)                                                            \
-    {                                                                                  \
-        .method = (method_), .path = "/v1/acl/invitation", .needs = NEEDS_ANY_TOKEN,   \
-        .body_limit = BODY_IGNORED, .is_of_acl = true, .parameters = PARAMETERS_LOCAL, \
-        .begin = invitation_begin, .finish_write = invitation_finish                   \
-    }
+#define INVITATION(method_)          \
+    {.method = (method_),            \
+     .path = "/v1/acl/invitation",   \
+     .needs = NEEDS_ANY_TOKEN,       \
+     .body_limit = BODY_IGNORED,     \
+     .is_of_acl = true,              \
+     .parameters = PARAMETERS_LOCAL, \
+     .begin = invitation_begin,      \
+     .finish_write = invitation_finish}
 
 const struct api_route acl_machine_routes[] = {
     INVITATION(HTTP_PUT),

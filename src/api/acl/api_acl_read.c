@@ -412,23 +412,33 @@ static enum api_action other_begin(struct api_call *call, const struct node_view
     return API_RESPOND;
 }
 
-#define READ(path_, rest_, finish, more)                                                   \
-    {                                                                                      \
-        .method = HTTP_GET, .path = (path_), .needs = NEEDS(ACL, READ), .is_of_acl = true, \
-        .rest = (rest_), .rest_is_name = true, .topic = SM_TOPIC_ACL,                      \
-        .parameters = PARAMETERS_READ | (more), .finish_read = (finish)                    \
-    }
-#define LIST(path_, filters)                                                                   \
-    {                                                                                          \
-        .method = HTTP_GET, .path = (path_), .needs = NEEDS(ACL, READ), .is_of_acl = true,     \
-        .topic = SM_TOPIC_ACL, .parameters = PARAMETERS_READ | (filters), .begin = list_begin, \
-        .finish_read = list_finish                                                             \
-    }
-#define OTHER(method_, path_)                                                            \
-    {                                                                                    \
-        .method = (method_), .path = (path_), .needs = NEEDS_NOTHING, .is_of_acl = true, \
-        .body_limit = BODY_IGNORED, .rest = "path", .begin = other_begin                 \
-    }
+#define READ(path_, rest_, finish, more)     \
+    {.method = HTTP_GET,                     \
+     .path = (path_),                        \
+     .needs = NEEDS(ACL, READ),              \
+     .is_of_acl = true,                      \
+     .rest = (rest_),                        \
+     .rest_is_name = true,                   \
+     .topic = SM_TOPIC_ACL,                  \
+     .parameters = PARAMETERS_READ | (more), \
+     .finish_read = (finish)}
+#define LIST(path_, filters)                    \
+    {.method = HTTP_GET,                        \
+     .path = (path_),                           \
+     .needs = NEEDS(ACL, READ),                 \
+     .is_of_acl = true,                         \
+     .topic = SM_TOPIC_ACL,                     \
+     .parameters = PARAMETERS_READ | (filters), \
+     .begin = list_begin,                       \
+     .finish_read = list_finish}
+#define OTHER(method_, path_)    \
+    {.method = (method_),        \
+     .path = (path_),            \
+     .needs = NEEDS_NOTHING,     \
+     .is_of_acl = true,          \
+     .body_limit = BODY_IGNORED, \
+     .rest = "path",             \
+     .begin = other_begin}
 
 const struct api_route acl_read_routes[] = {
     {.method = HTTP_GET,

@@ -322,13 +322,18 @@ static void checks_finish(struct api_call *call, const struct sm_root *root,
 
 #define PARAMETERS_WRITE \
     (PARAMETERS_LOCAL | PARAMETERS_NAMESPACE | PARAMETER(pretty) | PARAMETER(host))
-#define CHECK_ROUTE(path_, takes_get_, keeps_alive_, parameters_, begin_, finish_)          \
-    {                                                                                       \
-        .method = HTTP_PUT, .takes_get = (takes_get_), .path = (path_),                     \
-        .needs = NEEDS_TO_WRITE(SERVICE), .rest = "check", .rest_is_name = true,            \
-        .rest_missing = "Missing check ID", .parameters = PARAMETERS_WRITE | (parameters_), \
-        .keeps_alive = (keeps_alive_), .begin = (begin_), .finish_write = (finish_)         \
-    }
+#define CHECK_ROUTE(path_, takes_get_, keeps_alive_, parameters_, begin_, finish_) \
+    {.method = HTTP_PUT,                                                           \
+     .takes_get = (takes_get_),                                                    \
+     .path = (path_),                                                              \
+     .needs = NEEDS_TO_WRITE(SERVICE),                                             \
+     .rest = "check",                                                              \
+     .rest_is_name = true,                                                         \
+     .rest_missing = "Missing check ID",                                           \
+     .parameters = PARAMETERS_WRITE | (parameters_),                               \
+     .keeps_alive = (keeps_alive_),                                                \
+     .begin = (begin_),                                                            \
+     .finish_write = (finish_)}
 
 const struct api_route agent_check_routes[] = {
     {.method = HTTP_PUT,

@@ -7,10 +7,7 @@
 #include "base/text/parse.h"
 #include "registry/check.h"
 
-#define TEXT(text)                                                \
-    {                                                             \
-        .data = (const uint8_t *)(text), .size = sizeof(text) - 1 \
-    }
+#define TEXT(text) {.data = (const uint8_t *)(text), .size = sizeof(text) - 1}
 
 /* --- nodes --- */
 

@@ -49,7 +49,7 @@
 #define PROXY_CHECK "_raftkv_proxy" /* the check that exists while the machine's proxy is alive */
 /* Followed by the ID of an instance that the previous machine with the name has left behind. */
 #define PROXY_REPLACED_CHECK "_raftkv_replaced:"
-#define PROXY_DEAD_CHECK     "_raftkv_dead:" /* the same while the machine is gone, and may return */
+#define PROXY_DEAD_CHECK "_raftkv_dead:" /* the same while the machine is gone, and may return */
 
 #define PROXY_UNNAMED_POLICY  "raftkv-unnamed-machine"   /* its tokens may claim one name */
 #define PROXY_UNUSED_POLICY   "raftkv-unused-invitation" /* its tokens may delete themselves */

@@ -6,7 +6,7 @@
 #include <stdint.h>
 
 /* A word of eight equal bytes. */
-#define RK_EACH(byte) ((uint64_t)(byte)*0x0101010101010101U)
+#define RK_EACH(byte) ((uint64_t)(byte) * 0x0101010101010101U)
 
 static inline bool rk_json_is_blank(uint8_t byte)
 {

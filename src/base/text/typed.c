@@ -48,7 +48,7 @@ static bool take(const char **at, const char *allowed, char *ret, size_t ret_siz
     size_t size = 0;
 
     for (; **at != '\0'; (*at)++) {
-        const char byte = (char)rk_ascii_lower((uint8_t) * *at);
+        const char byte = (char)rk_ascii_lower((uint8_t)**at);
         if (allowed != NULL ? strchr(allowed, byte) == NULL : byte < 'a' || byte > 'z') {
             break;
         }

@@ -18,7 +18,7 @@ struct table {
 static void row_take(struct table *table, const char *name, const json_t *measure)
 {
     static const char *const numbers[] = {"count", "mean", "p50", "p90", "p99", "p999", "max"};
-    char(*row)[CELL_SIZE] = table->cells[table->rows];
+    char (*row)[CELL_SIZE] = table->cells[table->rows];
 
     _Static_assert(sizeof(numbers) / sizeof(numbers[0]) == COLUMNS - 1, "all but the name");
     if (table->rows == ROWS_MAX || reply_take_number(measure, "count") == 0) {

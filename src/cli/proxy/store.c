@@ -13,12 +13,11 @@
 
 #define INSTANCE_MAINTENANCE REGISTRY_SERVICE_MAINTENANCE ":"
 
-#define TEXTS_OF(entry)                                                                      \
-    {                                                                                        \
-        &(entry)->id, &(entry)->token, &(entry)->instance, &(entry)->target, &(entry)->body, \
-            &(entry)->service, &(entry)->address, &(entry)->digest, &(entry)->reason,        \
-            &(entry)->shown_by                                                               \
-    }
+#define TEXTS_OF(entry)                                                            \
+    {                                                                              \
+        &(entry)->id,     &(entry)->token,   &(entry)->instance, &(entry)->target, \
+        &(entry)->body,   &(entry)->service, &(entry)->address,  &(entry)->digest, \
+        &(entry)->reason, &(entry)->shown_by}
 
 bool proxy_text_set(char **field, const char *text)
 {

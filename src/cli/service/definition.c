@@ -184,15 +184,9 @@ static bool service_finish(const struct reader *reader, uint32_t line, json_t *s
 
 /* --- the schema --- */
 
-#define FIELDS(...) ((const struct field[]){__VA_ARGS__, {.name = NULL}})
-#define PLAIN(name_, type_)                    \
-    {                                          \
-        .name = (name_), .type = FIELD_##type_ \
-    }
-#define NESTED(name_, type_, block_)                               \
-    {                                                              \
-        .name = (name_), .type = FIELD_##type_, .block = &(block_) \
-    }
+#define FIELDS(...)                  ((const struct field[]){__VA_ARGS__, {.name = NULL}})
+#define PLAIN(name_, type_)          {.name = (name_), .type = FIELD_##type_}
+#define NESTED(name_, type_, block_) {.name = (name_), .type = FIELD_##type_, .block = &(block_)}
 /* Consul reads the plural first. The order determines the default IDs of checks. */
 #define LISTED(plural, singular, block_)              \
     NESTED(plural, BLOCKS, block_),                   \

@@ -332,12 +332,17 @@ void sm_queries_drop(struct sm *sm, raft_index index, const struct rk_uuid *id)
     }
 }
 
-#define KIND(name_, apply_, table)                                                \
-    {                                                                             \
-        .name = (name_), .may_be_once = true, .encode = encode, .decode = decode, \
-        .apply = (apply_), .show = table##_show, .keys = SM_KEYS_UNTOUCHED,       \
-        .authorize = table##_authorize, .audit = audit, .measure = measure        \
-    }
+#define KIND(name_, apply_, table)   \
+    {.name = (name_),                \
+     .may_be_once = true,            \
+     .encode = encode,               \
+     .decode = decode,               \
+     .apply = (apply_),              \
+     .show = table##_show,           \
+     .keys = SM_KEYS_UNTOUCHED,      \
+     .authorize = table##_authorize, \
+     .audit = audit,                 \
+     .measure = measure}
 
 const struct sm_command_kind sm_kind_event_fire = KIND("event-fire", event_apply, event);
 const struct sm_command_kind sm_kind_coordinate_set =

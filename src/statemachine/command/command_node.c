@@ -178,10 +178,13 @@ static void show(const struct sm_command *command, struct rk_json *json)
     rk_json_member_u64(json, "term", command->node.term);
 }
 
-#define NODE(verb)                                                                          \
-    {                                                                                       \
-        .name = "node-" #verb, .cause = SM_CAUSE_CHECK, .encode = encode, .decode = decode, \
-        .apply = (verb), .show = show, .is_internal = true                                  \
-    }
+#define NODE(verb)            \
+    {.name = "node-" #verb,   \
+     .cause = SM_CAUSE_CHECK, \
+     .encode = encode,        \
+     .decode = decode,        \
+     .apply = (verb),         \
+     .show = show,            \
+     .is_internal = true}
 const struct sm_command_kind sm_kind_node_set = NODE(set);
 const struct sm_command_kind sm_kind_node_clear = NODE(clear);

@@ -177,12 +177,19 @@ static bool visit_keys(const struct sm_key_visitor *visitor, const struct sm_com
     return sm_visit_value(visitor, command->put.key, command->put.value);
 }
 
-#define PUT                                                                                      \
-    {                                                                                            \
-        .name = "put", .options = SM_OPTION_HAS_CAS | OPTION_IS_HOTFIX, .may_be_once = true,     \
-        .cause = SM_CAUSE_PUT, .encode = encode, .decode = decode, .apply = apply, .show = show, \
-        .keys = SM_KEYS_STORED, .authorize = authorize, .audit = audit, .measure = measure,      \
-        .visit_keys = visit_keys                                                                 \
-    }
+#define PUT                                           \
+    {.name = "put",                                   \
+     .options = SM_OPTION_HAS_CAS | OPTION_IS_HOTFIX, \
+     .may_be_once = true,                             \
+     .cause = SM_CAUSE_PUT,                           \
+     .encode = encode,                                \
+     .decode = decode,                                \
+     .apply = apply,                                  \
+     .show = show,                                    \
+     .keys = SM_KEYS_STORED,                          \
+     .authorize = authorize,                          \
+     .audit = audit,                                  \
+     .measure = measure,                              \
+     .visit_keys = visit_keys}
 const struct sm_command_kind sm_kind_kv_put = PUT;
 const struct sm_command_kind sm_kind_kv_put_ttl = PUT;

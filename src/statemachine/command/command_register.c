@@ -478,8 +478,8 @@ static void catalog_deregister_apply(struct sm *sm, const struct sm_place *place
 
 static void deregister_show(const struct sm_command *command, struct rk_json *json)
 {
-    static const char *const names[REGISTRY_KINDS_COUNT] = {
-        [REGISTRY_SERVICE] = "service", [REGISTRY_CHECK] = "check"};
+    static const char *const names[REGISTRY_KINDS_COUNT] = {[REGISTRY_SERVICE] = "service",
+                                                            [REGISTRY_CHECK] = "check"};
     const struct sm_command_deregister *it = &command->deregister;
 
     sm_show_bytes(json, "node", it->node);

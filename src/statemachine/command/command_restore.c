@@ -127,11 +127,15 @@ static void show(const struct sm_command *command, struct rk_json *json)
 }
 
 /* They make no events: the history begins anew. */
-#define RESTORE(part, options_)                                                                 \
-    {                                                                                           \
-        .name = "restore-" #part, .cause = SM_CAUSE_EXPIRE, .encode = encode, .decode = decode, \
-        .apply = (part), .show = show, .is_internal = true, .options = (options_)               \
-    }
+#define RESTORE(part, options_) \
+    {.name = "restore-" #part,  \
+     .cause = SM_CAUSE_EXPIRE,  \
+     .encode = encode,          \
+     .decode = decode,          \
+     .apply = (part),           \
+     .show = show,              \
+     .is_internal = true,       \
+     .options = (options_)}
 const struct sm_command_kind sm_kind_restore_begin = RESTORE(begin, 0);
 const struct sm_command_kind sm_kind_restore_begin_registry = RESTORE(begin, 0);
 const struct sm_command_kind sm_kind_restore_begin_keep_tokens = RESTORE(begin, 0);

@@ -338,12 +338,19 @@ static bool visit_keys(const struct sm_key_visitor *visitor, const struct sm_com
     return true;
 }
 
-#define TXN(name_)                                                                           \
-    {                                                                                        \
-        .name = (name_), .may_be_once = true, .cause = SM_CAUSE_TXN, .encode = encode,       \
-        .decode = decode, .apply = apply, .show = show, .keys = SM_KEYS_STORED,              \
-        .authorize = authorize, .audit = audit, .measure = measure, .visit_keys = visit_keys \
-    }
+#define TXN(name_)           \
+    {.name = (name_),        \
+     .may_be_once = true,    \
+     .cause = SM_CAUSE_TXN,  \
+     .encode = encode,       \
+     .decode = decode,       \
+     .apply = apply,         \
+     .show = show,           \
+     .keys = SM_KEYS_STORED, \
+     .authorize = authorize, \
+     .audit = audit,         \
+     .measure = measure,     \
+     .visit_keys = visit_keys}
 const struct sm_command_kind sm_kind_txn = TXN("txn");
 /* With operations on nodes, services and checks too. */
 const struct sm_command_kind sm_kind_txn_registry = TXN("txn-registry");

@@ -12,7 +12,7 @@ struct references {
         uint64_t position;
         uint64_t count;                 /* 0: the slot is empty */
         const struct omap_item *author; /* NULL if its row is missing */
-    } * slots;
+    } *slots;
     uint64_t slots_count; /* a power of two */
     uint64_t used_count;
 };

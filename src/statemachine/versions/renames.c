@@ -11,7 +11,7 @@ struct search {
     struct source {
         uint64_t position;            /* 0: the slot is empty */
         const struct omap_item *item; /* NULL once it has been visited */
-    } * slots;
+    } *slots;
     uint64_t slots_count; /* a power of two; 0 while the sources are being counted */
     uint64_t sources_count;
     sm_versions_name_visit *visit;

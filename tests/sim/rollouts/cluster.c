@@ -127,7 +127,7 @@ static struct status status_refresh(void)
         .is_stalled = rollout.pace.is_stalled,
         .has_stepped_back = sm_rollout_has_stepped_back(&rollout)};
 
-    if (new.has_stepped_back != old.has_stepped_back &&new.candidate == old.candidate) {
+    if (new.has_stepped_back != old.has_stepped_back && new.candidate == old.candidate) {
         trace("status: %s", new.has_stepped_back ? "stepped back" : "resumed");
         world.counts[new.has_stepped_back ? COUNT_STEP_BACK : COUNT_RESUMPTION]++;
     }

@@ -9,9 +9,9 @@
 
 #define COUNT_OF(array) (sizeof(array) / sizeof((array)[0]))
 #define UUID            "5f0c21aa-1111-2222-3333-444444444444"
-#define READ            "stale&cached&max_stale=1s&index=0&wait=1s&dc=dc1&ns=default&partition=default&pretty"
-#define KV(fields)      "[{\"KV\":{\"Key\":\"k\"," fields "}}]"
-#define COORD           "\"Coord\":{\"Vec\":[0,0,0,0,0,0,0,1],\"Error\":1,\"Adjustment\":1,\"Height\":1}"
+#define READ "stale&cached&max_stale=1s&index=0&wait=1s&dc=dc1&ns=default&partition=default&pretty"
+#define KV(fields) "[{\"KV\":{\"Key\":\"k\"," fields "}}]"
+#define COORD      "\"Coord\":{\"Vec\":[0,0,0,0,0,0,0,1],\"Error\":1,\"Adjustment\":1,\"Height\":1}"
 
 static const struct {
     const char *method;

@@ -8,10 +8,7 @@
 #include "support/run.h"
 
 /* In these strings, \2xx starts a map (\200), an array (\220) or a string (\240) of a small size. */
-#define BYTES(text)                               \
-    {                                             \
-        (const uint8_t *)(text), sizeof(text) - 1 \
-    }
+#define BYTES(text) {(const uint8_t *)(text), sizeof(text) - 1}
 #define KEY_RECORD  "\002\201\243Key\241k"
 #define TOKEN(time) BYTES("\021\202\250SecretID\241s\252CreateTime" time)
 

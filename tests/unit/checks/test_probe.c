@@ -11,9 +11,9 @@
 #define HERE              "http://127.0.0.1:$0"
 #define PASSES            REGISTRY_PASSING, PROBE_ANSWERED
 #define FAILS(connection) REGISTRY_CRITICAL, PROBE_##connection
-#define NOT_LISTED        FAILS(FORBIDDEN), "*: 127.0.0.2:$0 is forbidden: *check-targets does not list it"
-#define OWN_PORT          FAILS(FORBIDDEN), "* is forbidden: the cluster's own ports *check-targets*"
-#define NOT_FOLLOWED      FAILS(ANSWERED), "*: redirect not followed: another host *"
+#define NOT_LISTED FAILS(FORBIDDEN), "*: 127.0.0.2:$0 is forbidden: *check-targets does not list it"
+#define OWN_PORT   FAILS(FORBIDDEN), "* is forbidden: the cluster's own ports *check-targets*"
+#define NOT_FOLLOWED FAILS(ANSWERED), "*: redirect not followed: another host *"
 
 struct row {
     struct definition definition;

@@ -255,8 +255,8 @@ START_TEST(node_that_is_being_started_is_waited_for)
 END_TEST
 
 #define TIME_REQUEST "GET /v1/status/node "
-#define TIME         "HTTP/1.1 200 OK\r\nConnection: close\r\nX-Raftkv-Cluster-Time: 5000000\r\n\r\n"
-#define WRITE        "PUT /v1/kv/a "
+#define TIME  "HTTP/1.1 200 OK\r\nConnection: close\r\nX-Raftkv-Cluster-Time: 5000000\r\n\r\n"
+#define WRITE "PUT /v1/kv/a "
 
 /* Returns the key of the next write, without its first two words. */
 static const char *key_expect(const char *words, char ret[static 80])

@@ -6,16 +6,13 @@
 #include "unit/http/http_session.h"
 
 #define COUNT(array) ((int)(sizeof(array) / sizeof((array)[0])))
-#define BYTES(text)                               \
-    {                                             \
-        (const uint8_t *)(text), sizeof(text) - 1 \
-    }
-#define V1      "PROXY TCP4 192.0.2.7 192.0.2.1 40000 8500\r\n"
-#define V2      "\r\n\r\n\0\r\nQUIT\n"
-#define V2_TCP4 "\xc0\0\2\7\xc0\0\2\1pppp"
-#define V6      "\x20\x01\x0d\xb8\0\0\0\0\0\0\0\0\0\0\0"
-#define PUT     "PUT /a HTTP/1.1\r\nHost: x\r\nContent-Length: 2\r\n\r\nhi"
-#define FIFTY   "12345678901234567890123456789012345678901234567890"
+#define BYTES(text)  {(const uint8_t *)(text), sizeof(text) - 1}
+#define V1           "PROXY TCP4 192.0.2.7 192.0.2.1 40000 8500\r\n"
+#define V2           "\r\n\r\n\0\r\nQUIT\n"
+#define V2_TCP4      "\xc0\0\2\7\xc0\0\2\1pppp"
+#define V6           "\x20\x01\x0d\xb8\0\0\0\0\0\0\0\0\0\0\0"
+#define PUT          "PUT /a HTTP/1.1\r\nHost: x\r\nContent-Length: 2\r\n\r\nhi"
+#define FIFTY        "12345678901234567890123456789012345678901234567890"
 
 static const struct {
     struct rk_bytes sent;

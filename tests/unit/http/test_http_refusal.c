@@ -144,10 +144,7 @@ START_TEST(field_name_with_a_blank_is_refused)
 }
 END_TEST
 
-#define BYTES(text)              \
-    {                            \
-        (text), sizeof(text) - 1 \
-    }
+#define BYTES(text) {(text), sizeof(text) - 1}
 
 /* libmicrohttpd hangs the folded text onto the field's name, and reads on behind a NUL as if it were not
  * there: a length that is hidden so leaves the body to be carried out as a request. */

@@ -44,7 +44,7 @@ static void repeat(const char *text, uint32_t count)
 static void dump(const struct document_node *node)
 {
     if (node->kind != DOCUMENT_ARRAY && node->kind != DOCUMENT_OBJECT) {
-        rk_buf_append_byte(&buf, (uint8_t) "zbns"[node->kind]);
+        rk_buf_append_byte(&buf, (uint8_t)"zbns"[node->kind]);
         rk_buf_append_text(&buf, "(");
         rk_buf_append(&buf, node->text.data, node->text.size);
         rk_buf_append_text(&buf, ")");

@@ -66,7 +66,7 @@ static struct rk_bytes fragment_write(struct rk_buf *out, const char *fragment, 
 static struct rk_bytes string_write(struct rk_buf *out, bool is_env)
 {
     static const char *const parts[] = {"a",  " ",  "\\", "'", "\"", "#",  "=", ":",
-                                        "\n", "\t", "$",  "é", "😀",  "/*", "1"};
+                                        "\n", "\t", "$",  "é", "😀", "/*", "1"};
     const size_t start = out->size;
 
     /* A .env file cannot hold a value that needs an escape. */

@@ -7,10 +7,7 @@
 #include "support/run.h"
 #include "unit/statemachine/sm_fixture.h"
 
-#define BYTES(text)                                               \
-    {                                                             \
-        .data = (const uint8_t *)(text), .size = sizeof(text) - 1 \
-    }
+#define BYTES(text) {.data = (const uint8_t *)(text), .size = sizeof(text) - 1}
 
 static void setup(void)
 {

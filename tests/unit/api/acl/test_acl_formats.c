@@ -7,10 +7,7 @@
 #include "statemachine/image/image.h"
 #include "support/run.h"
 
-#define BYTES(text)                                               \
-    {                                                             \
-        .data = (const uint8_t *)(text), .size = sizeof(text) - 1 \
-    }
+#define BYTES(text) {.data = (const uint8_t *)(text), .size = sizeof(text) - 1}
 
 /* Returns a copy of the exact size, so that AddressSanitizer detects a read past its end. */
 static struct rk_bytes exact_copy(const void *data, size_t size)

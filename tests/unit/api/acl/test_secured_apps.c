@@ -10,12 +10,12 @@
 #include "unit/api/acl/secured_api.h"
 #include "unit/api/apps/app_leader.h"
 
-#define DEFINE                      "PUT apps/definition/shop/prod"
-#define LAYERS                      "'Layers':[{'Name':'base.yaml'},{'Name':'vault/'}]"
-#define SCHEMA                      "'Schema':'{`required`:[`password`]}'"
-#define HIDDEN_LAYERS               "'Layers':[{'Name':'base.yaml'},{'Name':'','Hidden':true}]"
-#define POLICY                      "'Policy':{'Steps':['1','100%']}"
-#define IDENTITY(app)               "{'TemplateName':'builtin/app','TemplateVariables':{'name':'" app "'}}"
+#define DEFINE        "PUT apps/definition/shop/prod"
+#define LAYERS        "'Layers':[{'Name':'base.yaml'},{'Name':'vault/'}]"
+#define SCHEMA        "'Schema':'{`required`:[`password`]}'"
+#define HIDDEN_LAYERS "'Layers':[{'Name':'base.yaml'},{'Name':'','Hidden':true}]"
+#define POLICY        "'Policy':{'Steps':['1','100%']}"
+#define IDENTITY(app) "{'TemplateName':'builtin/app','TemplateVariables':{'name':'" app "'}}"
 #define RULE(resource, name, level) resource " `" name "` { policy = `" level "` } "
 
 static void merge(void)

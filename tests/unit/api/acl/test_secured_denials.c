@@ -7,7 +7,7 @@
 #include "unit/api/apps/app_leader.h"
 
 #define RULE(resource, name, level) resource " `" name "` { policy = `" level "` } "
-#define BEAT                        "{'Instance':'i','Node':'box','Incarnation':1,'Sequence':1,'Status':'passing'}"
+#define BEAT "{'Instance':'i','Node':'box','Incarnation':1,'Sequence':1,'Status':'passing'}"
 
 static void setup(void)
 {

@@ -17,7 +17,7 @@ enum { RULES_MAX = 4 };
 #define READ(resource, name)  resource " `" name "` {policy=read}"
 #define WRITE(resource, name) resource " `" name "` {policy=write}"
 #define KV(verb, key)         "{'KV':{'Verb':'" verb "','Key':'" key "'}}"
-#define NODE_OP(verb)         "[{'Node':{'Verb':'" verb "','Node':{'Node':'host','Address':'10.0.0.1'}}}]"
+#define NODE_OP(verb) "[{'Node':{'Verb':'" verb "','Node':{'Node':'host','Address':'10.0.0.1'}}}]"
 #define SERVICE_OP(verb, id) \
     "[{'Service':{'Verb':'" verb "','Node':'host','Service':{'ID':'" id "','Service':'web'}}}]"
 #define CHECK_OP(verb, id) \
@@ -150,10 +150,7 @@ static const struct request writes[] = {
     {"PUT txn", CHECK_OP("delete", "up"), {WRITE("service", "db")}, NULL},
 };
 
-#define NODE_AND_DB                                 \
-    {                                               \
-        READ("node", "host"), READ("service", "db") \
-    }
+#define NODE_AND_DB {READ("node", "host"), READ("service", "db")}
 
 static const struct request reads[] = {
     {"GET kv/a", "", {READ("key", "a")}, "'a'"},

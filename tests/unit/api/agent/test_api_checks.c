@@ -8,7 +8,7 @@
 #include "unit/api/api_harness.h"
 
 #define REGISTER "/v1/agent/service/register?node=h"
-#define TCP      "{\"Name\":\"c\",\"Node\":\"h\",\"Definition\":{\"TCP\":\"x:1\",\"Interval\":\"1s\"}}"
+#define TCP "{\"Name\":\"c\",\"Node\":\"h\",\"Definition\":{\"TCP\":\"x:1\",\"Interval\":\"1s\"}}"
 
 static void does(const char *target, const char *body)
 {

@@ -203,10 +203,7 @@ END_TEST
 
 /* --- the commands --- */
 
-#define BYTES(literal)                                                  \
-    {                                                                   \
-        .data = (const uint8_t *)(literal), .size = sizeof(literal) - 1 \
-    }
+#define BYTES(literal) {.data = (const uint8_t *)(literal), .size = sizeof(literal) - 1}
 
 START_TEST(commands_of_version_1_are_shown_and_need_all_their_bytes)
 {

@@ -9,7 +9,7 @@
 
 enum { UNTOUCHED = 4711 };
 
-#define MS(count) ((int64_t)(count)*1000000)
+#define MS(count) ((int64_t)(count) * 1000000)
 
 static const struct duration_case {
     const char *text;

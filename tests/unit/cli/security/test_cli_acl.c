@@ -10,7 +10,7 @@
 
 #define SECRET               "5ec2e700-0000-4000-8000-000000000000"
 #define RUN_WITH(input, ...) run_words(input, (const char *const[]){"raftkv", __VA_ARGS__, NULL})
-#define LACKS                ANSWER("403") "Permission denied: anonymous token lacks permission 'key:read'"
+#define LACKS ANSWER("403") "Permission denied: anonymous token lacks permission 'key:read'"
 
 START_TEST(token_comes_from_a_flag_before_a_variable)
 {

@@ -3,11 +3,8 @@
 #include "statemachine/apps/apps.h"
 #include "support/run.h"
 
-#define BYTES(text)                               \
-    {                                             \
-        (const uint8_t *)(text), sizeof(text) - 1 \
-    }
-#define FIXED "\7\0\0\0"
+#define BYTES(text) {(const uint8_t *)(text), sizeof(text) - 1}
+#define FIXED       "\7\0\0\0"
 
 struct sample {
     uint64_t fixed_ms;
