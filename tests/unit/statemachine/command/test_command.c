@@ -627,6 +627,32 @@ START_TEST(encoding_an_empty_key_aborts)
 }
 END_TEST
 
+[[gnu::noinline]] static void stack_soil(void)
+{
+    volatile uint8_t bytes[4 * sizeof(struct sm_command)];
+
+    for (size_t i = 0; i < sizeof bytes; i++) {
+        bytes[i] = 0xA5;
+    }
+}
+
+[[gnu::noinline]] static struct sm_command_removal_clock clock_after_initializer(void)
+{
+    struct sm_command command = {.type = SM_COMMAND_TTL_CLOCK, .ttl_clock_ms = 0};
+
+    return command.removal_clock;
+}
+
+/* GCC does this only with the flag that configure.ac sets. */
+START_TEST(initializer_of_one_member_zeroes_the_whole_command)
+{
+    stack_soil();
+    const struct sm_command_removal_clock clock = clock_after_initializer();
+
+    ck_assert_uint_eq(clock.hosts_ms | clock.outage_ms, 0);
+}
+END_TEST
+
 TEST_SUITE(command)
 {
     tcase_add_checked_fixture(tcase, setup, teardown);
@@ -665,4 +691,5 @@ TEST_SUITE(command)
     tcase_add_test(tcase, empty_key_is_corrupt);
     tcase_add_test(tcase, key_past_its_limit_is_corrupt);
     tcase_add_test_raise_signal(tcase, encoding_an_empty_key_aborts, SIGABRT);
+    tcase_add_test(tcase, initializer_of_one_member_zeroes_the_whole_command);
 }
