@@ -64,7 +64,7 @@ asan_omitted_runs=(
     deposed_leader_gives_no_old_value cut_off_leader_gives_no_old_value no_leader_is_said
     suffix_never_committed_is_given_up late_member_is_written_down memory_store_and_dev
     differing_election_timeout_is_refused directory_of_another_is_refused
-    snapshots_all_the_time_under_kills memory_stays_flat
+    snapshots_all_the_time_under_kills
     single_node_keeps_what_it_acknowledged stock_clients_keep_their_recipes
     members_grow_and_shrink_under_load moved_member_is_found
     newcomer_at_a_wrong_address removed_members_learn_of_it member_changes_are_refused cluster_survives_its_operators
@@ -86,7 +86,7 @@ tsan_runs=(
 tsan_rest_runs=(
     follower_killed_under_load all_killed_at_once_under_load snapshots_all_the_time_under_kills
     leader_hands_over_at_sigterm watch_stream_misses_nothing locks_outlive_a_killed_leader
-    idle_connections_cost_nobody deposed_leader_under_lease_gives_no_old_value memory_stays_flat
+    idle_connections_cost_nobody deposed_leader_under_lease_gives_no_old_value
     metrics_follow_the_node tls_comes_without_a_failed_write busy_poll_rests files_are_encrypted
 )
 

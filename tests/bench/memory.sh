@@ -1,14 +1,12 @@
 #!/bin/bash
-# Runs puts, gets and deletes on a fixed set of keys through every node for SOAK_SECONDS (20; make bench ONLY=memory:
-# 300). After the first fifth, memory may grow only by the log cache (4 MiB) plus allocator slack, and every read
-# must be correct. There are ceilings for a fresh node, one with 256 clients, and one after they have left. Memory
-# depends on the machine's load, so only benchmarks enforce the ceilings; other runs last 3 s.
-# shellcheck source-path=SCRIPTDIR source=../lib.sh
-. "$(dirname "$0")/../lib.sh"
+# Runs puts, gets and deletes on a fixed set of keys through every node for SOAK_SECONDS (300). After the first fifth,
+# memory may grow only by the log cache (4 MiB) plus allocator slack, and every read must be correct. There are
+# ceilings for a fresh node, one with 256 clients, and one after they have left. They hold only on an idle machine.
+# shellcheck source-path=SCRIPTDIR source=../integration/lib.sh
+. "$(dirname "$0")/../integration/lib.sh"
+[ "$SLOW" -eq 1 ] || fail "the ceilings do not apply under a sanitizer"
 
-seconds=${SOAK_SECONDS:-${SOAK_LONG:+300}}
-is_benchmark || seconds=${seconds:-3}
-seconds=${seconds:-20}
+seconds=${SOAK_SECONDS:-300}
 # In a short run the log cache is still filling.
 room_kib=$((seconds >= 100 ? 8192 : 16384))
 # KiB. What 256 clients take comes on top of what the node held before, which depends on how much a machine
@@ -18,7 +16,7 @@ late=(0 0 0)
 cluster_new 3
 cluster_start
 # The key history would grow for the whole run, up to its own limit. The benchmarks `history` and `soak` cover it.
-! is_benchmark || "$RK_BUILD/raftkv" history disable --yes --addr "$(url 1)" >/dev/null || fail "cannot disable the history"
+"$RK_BUILD/raftkv" history disable --yes --addr "$(url 1)" >/dev/null || fail "cannot disable the history"
 
 # Without the pages of programs and libraries: how many of those are mapped is up to the page cache.
 memory() {
@@ -29,13 +27,9 @@ most_memory() {
     awk '/^VmHWM/ { most = $2 } /^RssFile/ { print most - $2 }' "/proc/${PID[$1]}/status"
 }
 
-has_ceilings() {
-    is_benchmark && [ "$SLOW" -eq 1 ]
-}
-
 all_are_below() { # KIB, above what they took after the mixed load
     local i
-    ! has_ceilings || for i in 1 2 3; do
+    for i in 1 2 3; do
         [ "$(memory $i)" -le $((late[i - 1] + $1)) ] || return 1
     done
 }
@@ -62,7 +56,7 @@ wait_for 20 "all nodes at the same index" nodes_are_level
 checksums_are_equal || fail "the nodes hold different bytes"
 for i in 1 2 3; do
     note "node $i: ${early[i]} KiB after $((seconds / 5)) s, ${late[i - 1]} KiB after $seconds s"
-    if has_ceilings && [ "${late[i - 1]}" -gt $((early[i] + room_kib)) ]; then
+    if [ "${late[i - 1]}" -gt $((early[i] + room_kib)) ]; then
         fail "node $i grew from ${early[i]} to ${late[i - 1]} KiB"
     fi
 done
@@ -70,13 +64,13 @@ note "$LOAD"
 
 for i in 1 2 3; do
     echo 5 >"/proc/${PID[$i]}/clear_refs" # forgets the peak so far
-    ! has_ceilings || [ "${late[i - 1]}" -le $loaded_max ] || fail "node $i takes ${late[i - 1]} KiB"
+    [ "${late[i - 1]}" -le $loaded_max ] || fail "node $i takes ${late[i - 1]} KiB"
 done
 "$KVLOAD" mixed --nodes "$(urls)" --seconds 2 --clients 256 --prefix burst --out "$WORK/burst.acks" \
     >"$WORK/burst.load" 2>&1 {PAUSE_FD}>&- || fail "256 clients: $(cat "$WORK/burst.load")"
 note "most that they took: $(most_memory 1), $(most_memory 2), $(most_memory 3) KiB"
 for i in 1 2 3; do
-    if has_ceilings && [ "$(most_memory $i)" -gt $((late[i - 1] + pressed_max)) ]; then
+    if [ "$(most_memory $i)" -gt $((late[i - 1] + pressed_max)) ]; then
         fail "node $i took $(most_memory $i) KiB"
     fi
 done
