@@ -63,7 +63,7 @@ class Etcd(Place):
 
 def drop_incoming(node, match):
     rules = f"add table ip fault {{ chain in {{ type filter hook input priority 0; {match} drop; }}; }}"
-    subprocess.run([*node.wrapper, "nft", rules], check=True)
+    subprocess.run([*node.entry, "nft", rules], check=True)
 
 
 def drop_large_packets(leader):

@@ -33,6 +33,10 @@ static int filter_install(void)
     };
     const struct sock_fprog filter = {.len = sizeof(rules) / sizeof(rules[0]), .filter = rules};
 
+    /* The kernel requires this of a process without capabilities. */
+    if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0) {
+        return -1;
+    }
     /* Without the second flag, each signal would restart the delay. */
     return (int)syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER,
                         SECCOMP_FILTER_FLAG_NEW_LISTENER | SECCOMP_FILTER_FLAG_WAIT_KILLABLE_RECV,

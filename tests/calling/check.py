@@ -19,6 +19,7 @@ from pathlib import Path
 
 from harness.cases import cases_in, check, run_cases, same, setting
 from harness.client import try_request
+from harness.processes import UNPRIVILEGED
 from harness.waiting import pause, wait_for
 from programs import BUILDERS
 
@@ -43,7 +44,7 @@ class Member:
         os.kill(int(Path(f"{self.name}/data/LOCK").read_text()), number)
 
     def start(self):
-        sh(f"raftkvd --config {self.name}/raftkv.conf 2>>{self.name}/raftkvd.log &")
+        sh(f"{UNPRIVILEGED} raftkvd --config {self.name}/raftkv.conf 2>>{self.name}/raftkvd.log &")
 
     def is_ready(self):
         return try_request(f"{self.host}:8500", "GET", "/readyz").status == 200
@@ -60,7 +61,7 @@ def machine_join(number: int, service: str, flags: str = "") -> str:
         {on} ip link set eth0 up
         {on} ip address add 10.0.0.{number}/24 dev eth0
         raftkv cluster invite --service {service} {flags} --dir n1 |
-            {on} raftkv cluster join --dir m{number}""")
+            {on} {UNPRIVILEGED} raftkv cluster join --dir m{number}""")
     return on
 
 
@@ -124,7 +125,7 @@ class World:
     def __init__(self, commands, outage_s):
         sh("ip link set lo up; ip link add switch address 02:00:00:00:00:01 up type bridge")
         self.members, self.outage_s = [Member(1)], outage_s
-        sh("raftkv cluster init n1=10.0.0.1 --dir n1")
+        sh(f"{UNPRIVILEGED} raftkv cluster init n1=10.0.0.1 --dir n1")
         os.environ["RAFTKV_CLIENT_ENV"] = os.path.abspath("n1/client.env")
         self.add_member(2)
         self.add_member(3)
@@ -139,7 +140,8 @@ class World:
 
     def add_member(self, number):
         self.members.append(new := Member(number))
-        sh(f"raftkv cluster invite {new.name}={new.host} --dir n1 | raftkv cluster join --dir {new.name}")
+        sh(f"raftkv cluster invite {new.name}={new.host} --dir n1 |"
+           f"{UNPRIVILEGED} raftkv cluster join --dir {new.name}")
 
     def observe(self, what, seconds=0):
         """Lets each service make as many calls as fit into the time, and at least ten."""

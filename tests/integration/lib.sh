@@ -18,6 +18,7 @@ TESTS_DIR=$(realpath "$(dirname "${BASH_SOURCE[0]}")/..")
 # shellcheck disable=SC2034 # the folder of the test
 HERE=$(realpath -m "$(dirname "$0")")
 KVLOAD=$RK_BUILD/tests/integration/kvload
+UNPRIVILEGED=$TESTS_DIR/unprivileged # the prefix of every command that runs a node or a proxy
 WORK=$(mktemp -d "${TMPDIR:-/tmp}/raftkv-it-XXXXXX") || exit 1
 MAIN_PID=$BASHPID
 COUNT=0 INITIAL='' SCHEME=http FLAGS=()
@@ -71,6 +72,15 @@ else
     TEST_FLAGS=(--election-timeout "${ELECTION_MS}ms" --heartbeat-interval 100ms --busy-poll off)
 fi
 export RK_DEADLINE_FACTOR=$DEADLINE_FACTOR PYTHONPATH=$TESTS_DIR/support PYTHONDONTWRITEBYTECODE=1
+
+# scaled SECONDS: prints the value for a timeout or a TTL that the test gives to the product. The test may have to
+# wait until that time has passed, so it grows only under a sanitizer, or with the load of the machine.
+scaled() {
+    local load factor
+    read -r load _ </proc/loadavg
+    factor=$((SLOW + ${load%.*} / (4 * $(nproc))))
+    echo $(($1 * (factor < DEADLINE_FACTOR ? factor : DEADLINE_FACTOR)))
+}
 
 # Pauses without forking, by reading with a timeout from a pipe that stays empty.
 exec {PAUSE_FD}<> <(:)
@@ -137,8 +147,8 @@ reports() {
 dns_proxy_start() {
     ports_choose 2
     export PROXY_DNS_PORT=$((PORT + 1))
-    RAFTKV_CLIENT_ENV=/dev/null "$RK_BUILD/raftkv" proxy --addr "$(url 1)" --listen "127.0.0.1:$PORT" \
-        --dns-listen "127.0.0.1:$PROXY_DNS_PORT" "$@" 2>"$WORK/proxy.log" &
+    RAFTKV_CLIENT_ENV=/dev/null "$UNPRIVILEGED" "$RK_BUILD/raftkv" proxy --addr "$(url 1)" \
+        --listen "127.0.0.1:$PORT" --dns-listen "127.0.0.1:$PROXY_DNS_PORT" "$@" 2>"$WORK/proxy.log" &
     CHILDREN+=($!)
     wait_for 20 "the proxy" grep -qs using "$WORK/proxy.log"
 }
@@ -266,7 +276,7 @@ node_start() {
     local flags
     mapfile -t flags < <(node_flags "$1")
     # shellcheck disable=SC2086 # words
-    ${WRAP[$1]:-} "$RAFTKVD" "${flags[@]}" >>"$WORK/n$1.log" 2>&1 {PAUSE_FD}>&- &
+    ${WRAP[$1]:-} "$UNPRIVILEGED" "$RAFTKVD" "${flags[@]}" >>"$WORK/n$1.log" 2>&1 {PAUSE_FD}>&- &
     PID[$1]=$!
 }
 

@@ -4,9 +4,11 @@ import contextlib
 import io
 import signal
 import unittest
+from pathlib import Path
 
 from harness.cases import Failure, check, run_cases, same
 from harness.cluster import Cluster
+from harness.proxy import Proxy
 from harness.waiting import wait_for, wait_for_value
 
 
@@ -35,6 +37,13 @@ class Harness(unittest.TestCase):
                 process.wait()
             self.assertRaisesRegex(Failure, "n1 exited with -9", cluster.nodes[0].stop)
         self.assertEqual(processes[2].returncode, -signal.SIGKILL)
+
+    def test_nodes_and_proxies_have_no_capabilities(self):
+        with Cluster("./raftkvd", 1) as cluster:
+            node, = cluster.nodes
+            with Proxy("./raftkv", cluster.directory, [node.client]) as proxy:
+                for each in node, proxy:
+                    self.assertRegex(Path(f"/proc/{each.pid}/status").read_text(), r"CapPrm:\s0+\n")
 
 
 unittest.main(verbosity=2)

@@ -26,8 +26,9 @@ class Member {
   start(flags = this.flags) {
     const log = fs.openSync(`${this.folder}/log`, 'a');
     this.flags = flags;
-    this.process = children.start(process.env.RAFTKVD || './raftkvd', ['--node-id', this.name, '--data-dir',
-      `${this.folder}/data`, '--client-listen', this.client, '--peer-listen', this.peer, ...flags], ['ignore', log, log]);
+    this.process = children.start(`${__dirname}/../unprivileged`, [process.env.RAFTKVD || './raftkvd',
+      '--node-id', this.name, '--data-dir', `${this.folder}/data`, '--client-listen', this.client,
+      '--peer-listen', this.peer, ...flags], ['ignore', log, log]);
     fs.closeSync(log);
   }
 

@@ -155,7 +155,7 @@ job_await cut
 must kv delete cut --recurse
 wait "${JOBS[cut]}"
 [[ $? = 1 && $(<"$WORK/cut.err") == *"the command was stopped"* ]] || fail "the loss is no failure: $(<"$WORK/cut.err")"
-job_start ended ended --at-least 1h --ttl $((5 * SLOW))s
+job_start ended ended --at-least 1h --ttl "$(scaled 5)s"
 job_await ended
 echo >"$WORK/ended.fifo"
 wait_for 20 "the command's end" has_no_child "${JOBS[ended]}"

@@ -24,6 +24,6 @@ fi
 mkdir "$WORK/build"
 ln -s "$(realpath "$RAFTKVD")" "$WORK/build/raftkvd"
 ln -s "$(realpath "$RK_BUILD/raftkv")" "$WORK/build/raftkv"
-python3 -B "$HERE/manual_examples.py" "$WORK" "$ranges" $((10 * DEADLINE_FACTOR)) "$@" ||
+"$UNPRIVILEGED" python3 -B "$HERE/manual_examples.py" "$WORK" "$ranges" $((10 * DEADLINE_FACTOR)) "$@" ||
     fail "an example does not work as shown"
 finish

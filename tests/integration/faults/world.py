@@ -83,7 +83,7 @@ class Place(Node):
         self.space = "p%d" % number
         self.veth = "v%d" % number
         self.shim = Shim(os.path.join(world.directory, "shim%d" % number))
-        self.wrapper = ["ip", "netns", "exec", self.space]
+        self.entry = ["ip", "netns", "exec", self.space]
         self.environment = dict(os.environ, RAFTKV_INSECURE="yes")  # checks must reach the other places
         if world.preload:
             self.environment.update(LD_PRELOAD=world.preload, RK_SHIM=self.shim.path)

@@ -4,7 +4,7 @@
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
 
-TTL_S=4 # the cluster waits twice as long
+TTL_S=$(scaled 4) # the cluster waits twice as long
 DELAY_S=1
 
 # session_create I TTL: sets SESSION.
@@ -32,7 +32,7 @@ for i in 1 2 3; do
         fail "node $i: $STATUS $BODY"
 done
 
-session_create "$FOLLOWER" ${TTL_S}s
+session_create "$FOLLOWER" "${TTL_S}s"
 holder=$SESSION
 session_create "$FOLLOWER" 1h
 heir=$SESSION

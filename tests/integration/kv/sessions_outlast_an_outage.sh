@@ -3,7 +3,7 @@
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
 
-LIFE_S=$((6 * SLOW))
+LIFE_S=$(scaled 6)
 
 # session_create I SECONDS: sets SESSION.
 session_create() {

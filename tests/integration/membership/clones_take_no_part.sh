@@ -27,7 +27,7 @@ clone_make() {
 
 clone_start() {
     # shellcheck disable=SC2086 # words
-    ${WRAP[9]} "$RAFTKVD" --node-id "n$cloned" --data-dir "$WORK/d9" --client-listen "${CLIENT[9]}" \
+    ${WRAP[9]} "$UNPRIVILEGED" "$RAFTKVD" --node-id "n$cloned" --data-dir "$WORK/d9" --client-listen "${CLIENT[9]}" \
         --peer-listen "${PEER[9]}" --initial-cluster "$INITIAL" "${TEST_FLAGS[@]}" >>"$WORK/n9.log" 2>&1 &
     PID[9]=$!
 }

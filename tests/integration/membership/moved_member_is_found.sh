@@ -51,7 +51,7 @@ wait_for 10 "node $moved ready again" node_is_ready "$moved"
 wait_for 10 "its client address is known" knows_at "$other" "n$moved" client_address "${CLIENT[$moved]}"
 
 # Start the stale copy, as if the old machine had never been switched off.
-"$RAFTKVD" --node-id "n$moved" --data-dir "$WORK/left" --client-listen "127.0.0.1:$((fresh + 2))" \
+"$UNPRIVILEGED" "$RAFTKVD" --node-id "n$moved" --data-dir "$WORK/left" --client-listen "127.0.0.1:$((fresh + 2))" \
     --peer-listen "$old" --initial-cluster "$initial" "${TEST_FLAGS[@]}" >>"$WORK/n4.log" 2>&1 &
 PID[4]=$! CLIENT[4]=127.0.0.1:$((fresh + 2))
 wait_for 10 "the copy is up" answers_health 4

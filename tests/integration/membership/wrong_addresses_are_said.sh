@@ -17,7 +17,7 @@ http GET "$(url 2)/readyz"
 expect_status 503
 expect_body "asking the address of join for its cluster"
 
-"$RAFTKVD" --node-id n1 --data-dir "$WORK/x" --client-listen "${CLIENT[3]}" --peer-listen "${PEER[3]}" \
+"$UNPRIVILEGED" "$RAFTKVD" --node-id n1 --data-dir "$WORK/x" --client-listen "${CLIENT[3]}" --peer-listen "${PEER[3]}" \
     --initial-cluster "$INITIAL" >"$WORK/n3.log" 2>&1 &
 CHILDREN+=($!)
 wait_for 15 "the line about two ports" log_says 3 \

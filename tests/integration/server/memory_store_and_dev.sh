@@ -31,7 +31,7 @@ for i in 1 2 3; do
 done
 
 mkdir "$WORK/tmp"
-TMPDIR=$WORK/tmp "$RAFTKVD" --dev --client-listen "${CLIENT[1]}" --peer-listen "${PEER[1]}" \
+TMPDIR=$WORK/tmp "$UNPRIVILEGED" "$RAFTKVD" --dev --client-listen "${CLIENT[1]}" --peer-listen "${PEER[1]}" \
     >>"$WORK/n1.log" 2>&1 &
 PID[1]=$!
 wait_for 10 "--dev is ready" node_is_ready 1

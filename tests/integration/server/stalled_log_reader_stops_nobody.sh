@@ -28,7 +28,7 @@ cluster_wait
 put 2 still yes
 
 # A start that fails says so within a bounded time, too.
-"$WORK/into_pipe" "$RAFTKVD" --node-id n1 --data-dir "$WORK/d1" --client-listen "${CLIENT[2]}" &
+"$WORK/into_pipe" "$UNPRIVILEGED" "$RAFTKVD" --node-id n1 --data-dir "$WORK/d1" --client-listen "${CLIENT[2]}" &
 PID[1]=$!
 node_wait 1 5
 [ "$ENDED" -eq 1 ] || fail "a start on a port in use ended with $ENDED"

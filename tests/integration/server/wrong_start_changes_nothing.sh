@@ -11,7 +11,7 @@ ports_choose 2
 other=$PORT
 free=(--client-listen "127.0.0.1:$other" --peer-listen "127.0.0.1:$((other + 1))")
 
-under=() # a command that runs the node
+under=("$UNPRIVILEGED") # a command that runs the node
 refuses() {
     local words=$1 status
     shift
@@ -62,7 +62,7 @@ refuses_without_threads() {
     [ "$(id -u)" -ne 0 ] || under=(setpriv --ruid 64321 "--bounding-set=-sys_resource,-sys_admin"
         "--inh-caps=-sys_resource,-sys_admin" "${under[@]}")
     refuses 'only [0-9]* threads can be started, and a node needs [1-9]' "${free[@]}"
-    under=()
+    under=("$UNPRIVILEGED")
 }
 
 if [ "$SLOW" -eq 1 ]; then # sanitizers need terabytes of addresses, and threads of their own

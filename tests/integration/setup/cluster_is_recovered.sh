@@ -6,7 +6,7 @@
 . "$(dirname "$0")/machines.sh"
 
 init() {
-    raftkv cluster init "n1=$NET.1" --dir m1 --timeout "$((20 * SLOW))s" "$@"
+    raftkv cluster init "n1=$NET.1" --dir m1 --timeout "$(scaled 20)s" "$@"
 }
 
 # pipe I [HOST]

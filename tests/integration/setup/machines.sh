@@ -1,5 +1,9 @@
 # machines.sh -- helpers for the tests of `raftkv cluster`. Machine I is the folder WORK/mI with a loopback address.
 # shellcheck shell=bash
+
+# The commands start nodes and proxies by themselves, so the whole test starts again without capabilities.
+[ -n "${RK_HAS_RESTARTED:-}" ] ||
+    RK_HAS_RESTARTED=1 exec "$(dirname "${BASH_SOURCE[0]}")/../../unprivileged" bash "$0" "$@"
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/../lib.sh"
 

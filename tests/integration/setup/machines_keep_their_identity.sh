@@ -1,5 +1,6 @@
 #!/bin/bash
 # Copies of a machine get their own names, and the token of an invitation never gains rights on a member.
+export RK_CAPABILITIES=setfcap # root needs it to create the user namespaces of the machines
 # shellcheck source-path=SCRIPTDIR source=machines.sh
 . "$(dirname "$0")/machines.sh"
 

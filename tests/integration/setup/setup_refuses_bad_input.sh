@@ -135,9 +135,7 @@ RAFTKV_TOKEN='' refused 403 on m1 kv put k v
 RAFTKV_TOKEN_FILE='' refused 403 on m1 kv put k v
 # A user who may not read the default token is told to use sudo, but only where that token would apply.
 without_sudo() { # ARGUMENT...
-    local drop=()
-    [ "$(id -u)" -ne 0 ] || drop=(setpriv --inh-caps -all --bounding-set '-dac_override,-dac_read_search')
-    RAFTKV_CLIENT_ENV=$WORK/m1/client.env "${drop[@]}" "$RK_BUILD/raftkv" "$@"
+    RAFTKV_CLIENT_ENV=$WORK/m1/client.env "$RK_BUILD/raftkv" "$@"
 }
 chmod 000 m1/private
 refused 'no token was sent: use sudo' without_sudo kv put k v
@@ -165,7 +163,7 @@ invite 3 >third 2>/dev/null || fail "invite n3"
 on m1 member add absent "$NET.7:8300" --timeout 1ms >/dev/null 2>&1
 # On a busy machine, the time can run out at an earlier step.
 for seconds in 3 10 30; do
-    ! join_with third m3 --timeout "$((seconds * SLOW))s" >/dev/null 2>said || fail "join did not wait"
+    ! join_with third m3 --timeout "$(scaled "$seconds")s" >/dev/null 2>said || fail "join did not wait"
     ! grep -q 'timed out waiting for .*"absent" is catching up' said || break
     [ "$seconds" -lt 30 ] || fail "join said: $(<said)"
 done
@@ -207,7 +205,7 @@ on m1 member remove n3 || fail "remove"
 note "a renewal needs no quorum"
 machine_kill m2
 invite 1 --renew --days 9 | raftkv cluster join --dir m1 | input_has 'new certificate' || fail "--renew"
-invite 1 --renew --days 3650 | raftkv cluster join --dir m1 --timeout "$((20 * SLOW))s" | input_has 'new certificate' ||
+invite 1 --renew --days 3650 | raftkv cluster join --dir m1 --timeout "$(scaled 20)s" | input_has 'new certificate' ||
     fail "a certificate that would outlive the CA"
 before=$(cksum m1/node.pem)
 refused 'older than the certificate' join_with renewal m1

@@ -14,7 +14,7 @@ other=$PORT
 refuses() {
     local words=$1 status
     shift
-    "$RAFTKVD" --client-listen "127.0.0.1:$other" --peer-listen "127.0.0.1:$((other + 1))" "$@" \
+    "$UNPRIVILEGED" "$RAFTKVD" --client-listen "127.0.0.1:$other" --peer-listen "127.0.0.1:$((other + 1))" "$@" \
         >"$WORK/out" 2>"$WORK/err" &
     CHILDREN+=("$!")
     wait $!

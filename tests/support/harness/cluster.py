@@ -15,19 +15,20 @@ from pathlib import Path
 
 from .cases import Failure, check
 from .client import TIMEOUT_S, try_request
-from .processes import HOST, free_port
+from .processes import HOST, UNPRIVILEGED, free_port
 from .waiting import DEADLINE_FACTOR, wait_for
 
 
 class Node:
-    """One raftkvd. Changes to `wrapper`, `flags` and `environment` take effect at the next start."""
+    """One raftkvd, which runs without capabilities. `entry` and `wrapper` are prefixes of its command, and only
+    the first has the test's capabilities. Changes to any attribute take effect at the next start."""
 
     def __init__(self, program, directory, number=1, flags=(), host=HOST, ports=None):
         self.program, self.number, self.name, self.host = program, number, f"n{number}", host
         self.port, self.peer_port = ports or (free_port(), free_port())
         self.client, self.peer = f"{host}:{self.port}", f"{host}:{self.peer_port}"
         self.data_dir, self.log_path = f"{directory}/d{number}", f"{directory}/{self.name}.log"
-        self.wrapper, self.flags = [], list(flags)
+        self.entry, self.wrapper, self.flags = [], [], list(flags)
         self.environment = dict(os.environ, RK_LOOPBACK_ONLY="1")
         if host != HOST:
             self.environment["RAFTKV_INSECURE"] = "yes"  # the previous release refuses the flag
@@ -50,8 +51,9 @@ class Node:
         guard = ["setpriv", "--pdeathsig", "KILL"] if is_main else []
         with open(self.log_path, "ab") as log:
             self.log_start, self.is_paused = log.tell(), False
-            self.process = subprocess.Popen([*guard, *self.wrapper, *self.command()], env=self.environment,
-                                            **{"stdout": log, "stderr": log} | options)
+            self.process = subprocess.Popen(
+                [*guard, *self.entry, UNPRIVILEGED, *self.wrapper, *self.command()], env=self.environment,
+                **{"stdout": log, "stderr": log} | options)
         return self
 
     @property

@@ -11,6 +11,8 @@ from .cases import Failure
 HOST = "127.0.0.1"
 # Below the ephemeral ports, so that a port stays free while its node is down. lib.sh and tests/ui use others.
 PORTS = range(26000, 29000)
+# The prefix of every command that runs or starts a node or a proxy.
+UNPRIVILEGED = str(Path(__file__).resolve().parents[2] / "unprivileged")
 
 
 def free_port():
