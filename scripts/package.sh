@@ -6,7 +6,8 @@
 #   --output DIR    where the package goes; the default is the current directory
 #   --suffix TEXT   appended to the version of configure.ac: +site1, ~rc1
 #
-# From the environment: CC, DEB_BUILD_OPTIONS, SOURCE_DATE_EPOCH, and DEBFULLNAME and DEBEMAIL as maintainer.
+# The compiler is GCC 16, which Debian lacks: the `gcc` on PATH, or CC.
+# Also from the environment: DEB_BUILD_OPTIONS, SOURCE_DATE_EPOCH, and DEBFULLNAME and DEBEMAIL as maintainer.
 set -eu
 top=$(cd "$(dirname "$0")/.." && pwd)
 # shellcheck source-path=SCRIPTDIR source=lib.sh
@@ -42,7 +43,7 @@ arguments_check() {
 tools_check() {
     command -v dpkg-query >/dev/null || die "this needs Debian"
     # shellcheck disable=SC2046 # a list of words
-    missing=$(packages_missing debhelper gcc libc6-dev pkgconf \
+    missing=$(packages_missing debhelper libc6-dev pkgconf \
         $(grep -oE '[a-z0-9-]+-dev\b' "$top/deploy/debian/control"))
     [ -z "$missing" ] || die "first run: apt-get install $missing"
 }
