@@ -1,4 +1,4 @@
-# Runs the default stages of .ci/run in parallel for each change, and `.ci/run full` every night.
+# Runs `.ci/run` for each change, and `.ci/run full` every night.
 # This workflow passes actionlint, but has not yet run on GitHub.
 name: CI
 
@@ -18,19 +18,13 @@ concurrency:
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
-  stage:
+  default:
     if: github.event_name == 'push' || github.event_name == 'pull_request'
-    name: ${{ matrix.stage }}
     runs-on: ubuntu-24.04
     timeout-minutes: 60
-    strategy:
-      fail-fast: false
-      matrix:
-        # quick includes lint and tarball. asan-unit and tsan include the builds of the clang stage.
-        stage: [quick, check, check-rest, faults, fleet, programs, asan-unit, asan, tsan, sim, debian12]
     container:
-      # Debian 12 with git, without which the checkout would have no history.
-      image: buildpack-deps:bookworm-scm
+      # Debian 13 with GCC 16, and with git, without which the checkout would have no history.
+      image: gcc:16
       # The tests create namespaces and mounts, and need process 1 to reap orphans.
       options: --privileged --init
     env:
@@ -38,15 +32,15 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with:
-          fetch-depth: 0 # the upgrade tests build earlier releases
+          fetch-depth: 0 # some tests build earlier releases
           persist-credentials: false
       - uses: actions/cache@v5
         with:
           path: ${{ env.RK_CACHE }}
-          key: ${{ matrix.stage }}-${{ github.sha }}
-          restore-keys: ${{ matrix.stage }}-
+          key: default-${{ github.sha }}
+          restore-keys: default-
       - uses: ./.github/actions/tools
-      - run: .ci/run ${{ matrix.stage }}
+      - run: .ci/run
 
   # Without caches, as before a release.
   nightly:
@@ -54,7 +48,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 240
     container:
-      image: buildpack-deps:bookworm-scm
+      image: gcc:16
       options: --privileged --init
     steps:
       - uses: actions/checkout@v5
@@ -62,4 +56,19 @@ jobs:
           fetch-depth: 0
           persist-credentials: false
       - uses: ./.github/actions/tools
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 25
+      - uses: stCarolas/setup-maven@v5
+        with:
+          maven-version: 3.10.3
+      # The image's GCC needs the C library of Debian 13. docs/operations/installing.md explains these commands.
+      - name: Install a GCC 16 that also runs on the minimal Debian 12
+        run: |
+          micromamba create -y -p /usr/local/gcc-16 -c conda-forge gcc_impl_linux-64=16
+          rm /usr/local/gcc-16/lib/gcc/*/*/specs
+          printf '#!/bin/sh\nexec %s --sysroot=/ "$@"\n' /usr/local/gcc-16/bin/x86_64-conda-linux-gnu-gcc |
+            install /dev/stdin /usr/local/bin/gcc
+          ln -sf gcc /usr/local/bin/cc
       - run: .ci/run full

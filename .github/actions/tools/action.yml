@@ -1,5 +1,5 @@
-name: Tools that Debian 12 lacks
-description: .ci/run needs Go. Without the others, it skips the chart, actionlint, and the OpenAPI linter and client.
+name: Toolchains that the image lacks
+description: Sets up Node.js, Go and Python for .ci/run, and micromamba, with which it installs actionlint and Helm.
 runs:
   using: composite
   steps:
@@ -13,3 +13,10 @@ runs:
     - uses: mamba-org/setup-micromamba@v2
       with:
         init-shell: none
+    # actions/setup-python has builds only for Ubuntu. The links keep the folder's other programs, such as openssl, off PATH.
+    - name: Install Python
+      shell: sh
+      run: |
+        version=$(cat .python-version)
+        micromamba create -y -p /usr/local/python -c conda-forge "python=$version" pip
+        ln -s /usr/local/python/bin/python3 "/usr/local/python/bin/python$version" /usr/local/bin
