@@ -12,11 +12,15 @@ check_PROGRAMS =
 check_LIBRARIES =
 dist_check_SCRIPTS =
 dist_man_MANS =
-EXTRA_DIST = .clang-format .clang-tidy .eslintrc.json ARCHITECTURE.md compile_flags.txt
+EXTRA_DIST = .clang-format .clang-tidy .python-version ARCHITECTURE.md compile_flags.txt eslint.config.js \
+  requirements.txt
 CLEANFILES =
 BUILT_SOURCES =
 PHONY_TARGETS =
 TESTS = $(check_PROGRAMS) $(dist_check_SCRIPTS)
+
+# Recipes find the Python environment that scripts/bootstrap.sh installs.
+export PATH := $(shell . '$(srcdir)/scripts/lib.sh' && tools_enable && printf %s "$$PATH")
 
 include src/base/module.am
 include src/tls/module.am

@@ -72,6 +72,7 @@ name_runs() {
 }
 
 scripts/bootstrap.sh asan
+tools_enable
 asan_configure
 cd build-asan
 # Otherwise the messages of a regeneration would appear in the output of expand().

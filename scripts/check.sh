@@ -1,5 +1,5 @@
 #!/bin/sh
-# check.sh -- builds and tests RaftKV, starting from a bare Debian system.
+# check.sh -- builds and tests RaftKV, starting from a Debian system that has only the toolchains.
 set -eu
 cd "$(dirname "$0")/.."
 . scripts/lib.sh
@@ -34,6 +34,7 @@ esac
 
 started=$(date +%s)
 scripts/bootstrap.sh "$packages"
+tools_enable
 tree_build build
 cd build
 

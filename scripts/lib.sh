@@ -63,17 +63,27 @@ cores() {
 
 # Which of the Debian packages are not installed.
 packages_missing() {
-    for package in "$@"; do
-        case $(dpkg-query -W -f '${Status}' "$package" 2>/dev/null) in
-        "install ok installed") ;;
-        *) printf '%s ' "$package" ;;
-        esac
-    done
+    dpkg-query -W -f '${Package} ${Status}\n' "$@" 2>/dev/null | awk -v wanted="$*" '
+        / install ok installed$/ { installed[$1] }
+        END {
+            count = split(wanted, packages)
+            for (i = 1; i <= count; i++) if (!(packages[i] in installed)) printf "%s ", packages[i]
+        }'
 }
 
 # Prints the directory for what is kept between runs. It may be deleted at any time between them.
 cache_directory() {
     realpath -m -- "${RK_CACHE:-${XDG_CACHE_HOME:-${HOME:-$(getent passwd "$(id -u)" | cut -d : -f 6)}/.cache}/raftkv}"
+}
+
+# Puts the Python environment and the npm linters that bootstrap.sh installs on PATH. A second call changes nothing, so
+# that a directory that was put before them keeps its place.
+tools_enable() {
+    tools_directory=$(cache_directory)/tools
+    case :$PATH: in
+    *:"$tools_directory/python/bin":*) ;;
+    *) export PATH="$tools_directory/python/bin:$tools_directory/npm/node_modules/.bin:$PATH" ;;
+    esac
 }
 
 # Makes the compilers run through ccache, if it is installed and the cache is writable. Where the compiler lists
