@@ -26,6 +26,7 @@ static void read_memory(uint64_t values[METRICS_COUNT])
     unsigned long mapped = 0;
     unsigned long resident = 0;
     FILE *file = fopen("/proc/self/statm", "re");
+    /* NOLINTNEXTLINE(bugprone-unchecked-string-to-number-conversion): the kernel wrote it */
     const bool is_read = file != NULL && fscanf(file, "%lu %lu", &mapped, &resident) == 2;
 
     if (file != NULL) {

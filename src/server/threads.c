@@ -33,6 +33,7 @@ static struct memory memory_used(void)
     FILE *file = fopen("/proc/self/statm", "re");
 
     if (file != NULL) {
+        /* NOLINTNEXTLINE(bugprone-unchecked-string-to-number-conversion): the kernel wrote it */
         const int count = fscanf(file, "%llu %*u %*u %*u %*u %llu", &mapped, &data);
         RK_MAYBE(count != 2); /* unparsed values stay 0 */
         (void)fclose(file);

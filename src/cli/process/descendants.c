@@ -27,6 +27,7 @@ static bool parent_read(pid_t pid, pid_t *ret_parent)
     (void)fclose(file);
     /* The process name is in parentheses and may itself contain parentheses. */
     const char *rest = strrchr(text, ')');
+    /* NOLINTNEXTLINE(bugprone-unchecked-string-to-number-conversion): the kernel wrote it */
     if (rest == NULL || sscanf(rest, ") %*c %d", &parent) != 1) {
         return false;
     }

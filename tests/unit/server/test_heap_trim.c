@@ -40,6 +40,7 @@ static uint64_t resident_bytes(void)
     FILE *file = fopen("/proc/self/statm", "re");
 
     ck_assert_ptr_nonnull(file);
+    /* NOLINTNEXTLINE(bugprone-unchecked-string-to-number-conversion): the kernel wrote it */
     ck_assert_int_eq(fscanf(file, "%*u %lu", &pages), 1);
     (void)fclose(file);
     return pages * (uint64_t)sysconf(_SC_PAGESIZE);
