@@ -21,6 +21,7 @@ KVLOAD=$RK_BUILD/tests/integration/kvload
 UNPRIVILEGED=$TESTS_DIR/unprivileged # the prefix of every command that runs a node or a proxy
 WORK=$(mktemp -d "${TMPDIR:-/tmp}/raftkv-it-XXXXXX") || exit 1
 MAIN_PID=$BASHPID
+RANDOM=${SEED:-1} # SRANDOM is for what must differ between simultaneous tests
 COUNT=0 INITIAL='' SCHEME=http FLAGS=()
 declare -A PID=() CLIENT=() PEER=() EXTRA=() JOIN=() WRAP=()
 CHILDREN=() # processes other than nodes
@@ -210,7 +211,7 @@ port_is_free() {
 ports_choose() {
     local count=$1 i tries
     for ((tries = 0; tries < 200; tries++)); do
-        PORT=$((10000 + RANDOM % 500 * 32))
+        PORT=$((10000 + SRANDOM % 500 * 32))
         mkdir "${WORK%/*}/raftkv-ports-$PORT" 2>/dev/null || continue
         CLAIMS+=("${WORK%/*}/raftkv-ports-$PORT")
         for ((i = 0; i < count; i++)); do

@@ -3,8 +3,9 @@
 # has network and mount namespaces of its own, and a second dnsmasq plays the company's DNS server.
 PATH=$PATH:/usr/sbin
 if [ "${1:-}" != --inside ]; then
-    if ! command -v dnsmasq >/dev/null || ! unshare --net --mount ip link set lo up 2>/dev/null; then
-        echo "SKIPPED: needs dnsmasq, ip(8) and permission to create namespaces"
+    command -v dnsmasq >/dev/null || { echo "SKIPPED: needs dnsmasq" && exit 77; }
+    if ! unshare --net --mount ip link set lo up 2>/dev/null; then
+        echo "SKIPPED: needs ip(8) and permission to create namespaces"
         exit 77
     fi
     exec unshare --net --mount bash "$0" --inside

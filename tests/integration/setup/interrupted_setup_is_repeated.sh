@@ -15,7 +15,6 @@ single_node_start single
 machine_kill single
 rm single/data/ballast
 
-RANDOM=${SEED:-1}
 all=${RK_ALL_STEPS:-}
 gap_max=20
 [ -z "$all" ] || gap_max=1

@@ -10,7 +10,7 @@
 PATH=$(realpath "$RK_BUILD"):$PATH
 SCHEME=https
 # The ports are fixed, so each run takes its own addresses.
-NET=127.$((RANDOM % 200 + 20)).$((RANDOM % 250))
+NET=127.$((SRANDOM % 200 + 20)).$((SRANDOM % 250))
 export RAFTKV_ELECTION_TIMEOUT=${ELECTION_MS}ms RAFTKV_HEARTBEAT_INTERVAL=100ms RAFTKV_BUSY_POLL=off
 for i in 1 2 3 4 5 6 7; do
     CLIENT[$i]=$NET.$i:8500
