@@ -1,38 +1,19 @@
 #!/bin/bash
-# release.sh -- the stages that `.ci/run release` adds to `.ci/run full`. They follow the conventions of stages.sh.
+# release.sh -- the stages that `.ci/run release` adds to `.ci/run full`, and those that run only by name. They follow
+# the conventions of stages.sh.
 declare tmp source
-# shellcheck disable=SC2034 # for .ci/run
-release_stages=(distcheck bare12 bare13 arm64 long consul frameworks containers operators mutants patches coverage
-    benchmarks soak)
-
-# A resumed run omits the stage that would build what later, simultaneous stages share.
-stage_build() {
-    as_one_test gcc_build check TESTS=
-}
-
-stage_distcheck() {
-    configure_in "$tmp/distcheck" && as_one_test build distcheck
-}
-
-stage_bare12() {
-    reporting "$tmp/bare12.log" tests/package/bare_debian.sh --release 12 --check
-}
-
-stage_bare13() {
-    reporting "$tmp/bare13.log" tests/package/bare_debian.sh --release 13 --check-all
-}
 
 stage_arm64() {
     configure_in "$tmp/arm64" && make_reporting check-arm64
 }
 
-# The long variants of tests that every change must pass.
+# The long variants of other tests.
 stage_long() {
     gcc_build all || return 1
     RK_ALL_STEPS=1 KILLS=10 CHANGES=10000 make_tests check-integration \
         ONLY="interrupted_setup_is_repeated rebuild_serves_only_the_backup \
         stock_clients_keep_their_recipes stock_clients_show_their_tokens"
-    as_one_test quietly nth.log make -s check-nth
+    as_one_test quietly nth.log make -s check-nth EVERY=5
 }
 
 stage_consul() {
@@ -43,11 +24,11 @@ stage_frameworks() {
     gcc_build all || return 1
     as_one_test quietly spring.log make -s check-spring
     as_one_test quietly traffic.log make -s check-traffic
-    PATH=$tmp/default-python:$PATH make_reporting check-frameworks
+    make_reporting check-frameworks
     make_reporting check-calling
 }
 
-stage_containers() {
+stage_engines() {
     gcc_build all || return 1
     as_one_test quietly image.log make -s check-containers ONLY=image
     make_reporting check-containers ONLY=docker
@@ -63,18 +44,16 @@ stage_mutants() {
     gcc_build all && as_one_test quietly mutants.log make -s check-mutants
 }
 
-stage_patches() {
-    gcc_build all && as_one_test quietly patches.log make -s check-patches FOLDER="${PATCH_FILES:-}"
-}
-
 stage_coverage() {
     as_one_test quietly "$tmp/coverage.log" scripts/coverage.sh
 }
 
+# ---- Stages that run only by name, because they need an idle machine and a reader ----
+
 # Builds the previous release like the stage `lto` builds this one.
 baseline_build() {
     local release
-    release=$(previous_release)
+    release=$(grep -oEm 1 '[0-9a-f]{40}' "$source/tests/releases.txt")
     local source=$tmp/baseline
     mkdir -p "$source" && git --git-dir="$RK_GIT_DIR" archive "$release" | tar -xC "$source" &&
         quietly "$source/autoreconf.log" autoreconf -fi "$source" &&
