@@ -32,7 +32,9 @@ mkdir build programs
 cd build
 unset MAKEFLAGS srcdir # they belong to the build that runs the test
 quietly autoreconf.log autoreconf -fi ..
-quietly configure.log ../configure --without-tests --disable-dependency-tracking CFLAGS='-O0 -pipe'
+# Releases up to 0.10.0 rely on an initializer to zero a whole union, which GCC does only on request since version 15.
+quietly configure.log ../configure --without-tests --disable-dependency-tracking CC=gcc \
+    CFLAGS='-O0 -pipe -fzero-init-padding-bits=unions'
 quietly build.log make -s -j"$(cores)" raftkvd raftkv
 mv raftkvd raftkv ../programs
 [ ! -f ../docs/guides/app_client.py ] || mv ../docs/guides/app_client.py ../programs
