@@ -7,7 +7,6 @@
 #include "api/timestamp.h"
 #include "api/warning.h"
 #include "base/assert.h"
-#include "base/feature_levels.h"
 #include "base/text/parse.h"
 #include "base/utf8.h"
 #include "statemachine/versions/versions.h"
@@ -47,21 +46,11 @@ bool attribution_message_take(struct api_call *call, struct http_response *respo
     return true;
 }
 
-static bool has_journal(struct api_call *call)
-{
-    const bool has_level = call->root->feature_level >= RK_FEATURE_LEVEL_MAX;
-
-    if (!has_level && call->message.size > 0) {
-        warning_add(call, "the message is not recorded until all members are upgraded");
-    }
-    return has_level;
-}
-
 bool attribution_is_needed(struct api_call *call, const struct sm_command *command)
 {
     if (!sm_command_changes_keys(command->type)) {
         return command->type == SM_COMMAND_APP_SET || command->type == SM_COMMAND_APP_FREEZE ||
-               (sm_command_may_be_annotated(command) && has_journal(call));
+               sm_command_may_be_annotated(command);
     }
     if (sm_versions_want_annotation(call->root)) {
         return true;
@@ -78,11 +67,9 @@ bool attribution_is_needed(struct api_call *call, const struct sm_command *comma
 void attribution_keep(struct api_call *call)
 {
     char address[RK_IP_TEXT_SIZE];
+    const struct sm_author author = attribution_author(call, SIZE_MAX, address);
 
-    if (has_journal(call)) {
-        const struct sm_author author = attribution_author(call, SIZE_MAX, address);
-        sm_author_encode(&author, &call->author);
-    }
+    sm_author_encode(&author, &call->author);
 }
 
 const char *attribution_cause_text(uint8_t cause)

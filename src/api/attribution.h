@@ -15,7 +15,7 @@ bool attribution_message_take(struct api_call *call, struct http_response *respo
 
 /* Whether the command must be wrapped with its author. Warns if the request has a message that will not be recorded. */
 bool attribution_is_needed(struct api_call *call, const struct sm_command *command);
-/* For a request that the node turns into commands itself: encodes the author into call->author, if the cluster has a journal. */
+/* For a request that the node turns into commands itself: encodes the author into call->author. */
 void attribution_keep(struct api_call *call);
 
 /* Returns the author of the request, which points into the call and into `address`. If the strings exceed `room`

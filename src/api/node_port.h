@@ -13,7 +13,7 @@
 #include "raft/types.h"
 
 enum { NODE_REASON_SIZE = 1024 }; /* room for two addresses */
-enum { NODE_FAILURE_SIZE = 160, NODE_OBSTACLE_SIZE = 192 };
+enum { NODE_FAILURE_SIZE = 160 };
 
 struct node_view_member {
     raft_node_id id;
@@ -109,8 +109,6 @@ struct node_view {
     raft_index differs;         /* the index at which this node diverged, or 0 */
     uint32_t feature_level;     /* the cluster's level, as applied on this node */
     uint32_t feature_level_max; /* the highest level that this node supports */
-    char level_obstacle
-        [NODE_OBSTACLE_SIZE];   /* why the leader last refused to raise the level, or "" */
     raft_index config_index;    /* log index of the current configuration */
     bool is_changing;           /* on the leader: the configuration is joint or uncommitted */
     uint32_t failure_tolerance; /* on the leader: how many more voters can fail safely */

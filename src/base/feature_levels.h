@@ -10,8 +10,8 @@
 #define RK_BASE_FEATURE_LEVELS_H
 
 enum {
-    RK_FEATURE_LEVEL_MIN = 14,
-    RK_FEATURE_LEVEL_MAX = 15,
+    RK_FEATURE_LEVEL_MIN = 15,
+    RK_FEATURE_LEVEL_MAX = 16,
 };
 
 #endif

@@ -168,7 +168,7 @@ struct wire_admin {
     struct wire_envelope envelope;
     char method[WIRE_METHOD_SIZE_MAX + 1];
     struct rk_bytes target; /* raw request target; not NUL-terminated */
-    struct rk_bytes author; /* for the journal; empty below feature level 15 */
+    struct rk_bytes author; /* for the journal */
     struct rk_bytes body;
 };
 void wire_encode_admin(const struct wire_admin *admin, struct rk_buf *buf);

@@ -130,9 +130,6 @@ void node_link_result(void *context, const struct link_result *result)
         give_way_note_result(&node->give_way, outgoing, result);
         forwards_answered(&node->writes.forwards, outgoing, result);
         break;
-    case OUTGOING_LEVEL:
-        level_request_answered(&node->level_request, result);
-        break;
     case OUTGOING_MONITOR:
         monitor_response(&node->monitor, outgoing, result);
         break;

@@ -40,7 +40,6 @@
 #include "node/propose/journal_feed.h"
 #include "node/propose/proposals.h"
 #include "node/request/blocking_queries.h"
-#include "node/request/level_request.h"
 #include "node/request/reads.h"
 #include "node/request/writes.h"
 #include "node/snapshot/snapshots.h"
@@ -82,7 +81,6 @@ struct node {
     struct initial_token initial_token;
     struct token_purge token_purge;
     struct level_raise level_raise;
-    struct level_request level_request;
     struct history_upkeep history_upkeep;
 
     struct app_merges merges;

@@ -103,7 +103,6 @@ static void start_work(struct node *node)
     node_apply(node);
 
     level_raise_turn(&node->level_raise);
-    level_request_turn(&node->level_request);
     history_upkeep_turn(&node->history_upkeep);
     journal_feed_turn(&node->journal_feed, node->outages.judged_index);
     expiry_turn(&node->expiry);

@@ -41,7 +41,6 @@ struct node *node_new(const struct node_start_options *start)
     node->initial_token =
         (struct initial_token){.proposals = &node->proposals, .command = start->acl_bootstrap};
     node->level_raise.proposals = &node->proposals;
-    node->level_request.transport = &node->transport;
     node->history_upkeep = (struct history_upkeep){
         .proposals = &node->proposals, .time = &node->log.time, .due_ms = UINT64_MAX};
     node->token_purge.proposals = &node->proposals;

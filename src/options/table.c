@@ -208,13 +208,13 @@ static const struct options_row rows[] = {
      .kind = OPTIONS_COUNT,
      .value = "",
      .derived = "the highest level that this version supports",
-     .example = "14",
+     .example = "15",
      RANGE(RK_FEATURE_LEVEL_MIN, RK_FEATURE_LEVEL_MAX),
      .below_min = "remove this setting from all members, and restart them one at a time, before "
                   "you upgrade any",
      AT(feature_level_max),
-     .help = "Highest feature level that this node reports as supported. The value 14 on any "
-             "member holds the cluster at that level, which keeps the way back to 0.9.0 open. "
+     .help = "Highest feature level that this node reports as supported. The value 15 on any "
+             "member holds the cluster at that level, which keeps the way back to 0.10.0 open. "
              "Remove the setting once you no longer need that. A node does not start with a lower "
              "value."},
     {.section = "Service discovery settings",

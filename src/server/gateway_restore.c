@@ -198,16 +198,6 @@ static void report_fill(struct report *report, const struct call *call, const st
         report_add(report, "the file that undoes this lacks the last writes until the node logs "
                            "event=undo_completed");
     }
-    if (restore->request.lacked_options & SM_RESTORE_KEEPS_SERVICES) {
-        report_add(
-            report,
-            "the cluster is below feature level 15, so the instances are those of the backup");
-    }
-    if (restore->request.lacked_options & SM_RESTORE_MAY_END_ACLS) {
-        report_add(
-            report,
-            "the cluster is below feature level 15, so the other cluster's ACL objects stay");
-    }
     report->after = protections_new(root, rk_wall_ms());
     protections_compare(restore->before, report->after, report_add, report);
 }

@@ -17,7 +17,6 @@
 #include "base/clock.h"
 #include "base/crc32c.h"
 #include "base/equal.h"
-#include "base/feature_levels.h"
 #include "base/net/http_status.h"
 #include "base/net/local_proxy.h"
 #include "base/net/origin.h"
@@ -267,10 +266,6 @@ static enum api_action invitation_begin(struct api_call *call, const struct node
     }
     if (!is_unused) {
         return answer_text(response, HTTP_STATUS_CONFLICT, "A machine may hold this token");
-    }
-    if (call->root->feature_level < RK_FEATURE_LEVEL_MAX) {
-        return answer_error(response, error_http_status(RK_BEHIND), ERROR_FEATURE_LEVEL_TOO_LOW,
-                            "This needs feature level 15. Upgrade every member first");
     }
     const struct sm_command command = {
         .type = SM_COMMAND_ACL_REMOVE,

@@ -9,7 +9,6 @@
 #include "api/propose.h"
 #include "api/readable.h"
 #include "base/equal.h"
-#include "base/feature_levels.h"
 #include "base/le.h"
 #include "base/net/local_proxy.h"
 #include "registry/mark.h"
@@ -177,7 +176,6 @@ bool agent_proxy_replaces(const struct api_call *call, struct registration *regi
 bool agent_proxy_moves_host(const struct api_call *call, const struct caller *caller)
 {
     return (caller->is_own || http_request_header(call->request, PROXY_MOVE_HEADER) != NULL) &&
-           call->root->feature_level >= RK_FEATURE_LEVEL_MAX &&
            (call->access == NULL ||
             acl_allows(&call->access->token.rights, ACL_NODE, host_name(&caller->host), ACL_WRITE));
 }

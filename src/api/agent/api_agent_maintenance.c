@@ -9,7 +9,6 @@
 #include "api/router.h"
 #include "api/warning.h"
 #include "base/array.h"
-#include "base/feature_levels.h"
 #include "base/heap.h"
 #include "base/net/local_proxy.h"
 #include "base/text/parse.h"
@@ -26,7 +25,7 @@ static void message_default(struct api_call *call)
 {
     const struct rk_bytes reason = rk_bytes_of(call->parameters.reason);
 
-    if (call->message.size == 0 && call->root->feature_level >= RK_FEATURE_LEVEL_MAX) {
+    if (call->message.size == 0) {
         rk_buf_append(&call->message, reason.data,
                       rk_utf8_prefix_size(reason.data, reason.size, SM_AUTHOR_MESSAGE_SIZE_MAX));
     }

@@ -6,7 +6,6 @@
 #include "api/propose.h"
 #include "api/warning.h"
 #include "base/equal.h"
-#include "base/feature_levels.h"
 #include "base/net/origin.h"
 #include "registry/check_owner.h"
 
@@ -53,7 +52,7 @@ static bool takes_check(const struct sm_root *root, struct registry_registration
     struct rk_bytes id;
     struct rk_bytes bytes;
 
-    it.guards_checks = root->feature_level >= RK_FEATURE_LEVEL_MAX;
+    it.guards_checks = true;
     it.time_ms = root->time_ms;
     for (struct rk_bytes rest = it.checks; registry_check_next(&rest, &id, &bytes) &&
                                            registry_record_read(REGISTRY_CHECK, bytes, &check);) {

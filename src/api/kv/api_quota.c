@@ -8,7 +8,6 @@
 #include "api/propose.h"
 #include "api/request.h"
 #include "api/router.h"
-#include "base/feature_levels.h"
 #include "base/net/http_status.h"
 #include "base/utf8.h"
 
@@ -16,8 +15,7 @@ _Static_assert(QUOTA_PREFIX_SIZE_MAX == 128 && SM_QUOTAS_MAX == 256, "error mess
 
 bool api_quota_is_hotfix(const struct api_call *call)
 {
-    return call->root->feature_level >= RK_FEATURE_LEVEL_MAX &&
-           http_request_header(call->request, "X-Raftkv-Hotfix") != NULL;
+    return http_request_header(call->request, "X-Raftkv-Hotfix") != NULL;
 }
 
 /* -- listing -- */
@@ -130,15 +128,7 @@ static enum api_action change_begin(struct api_call *call, const struct node_vie
     if (fault != NULL) {
         return answer_text(response, HTTP_STATUS_BAD_REQUEST, fault);
     }
-    if (call->root->feature_level >= RK_FEATURE_LEVEL_MAX) {
-        return propose(call, &command, command.quota.prefix.size);
-    }
-    if (api_waits_for_refresh(call)) {
-        return API_READ;
-    }
-    http_response_header_static(response, "X-Raftkv-Outcome", error_outcome(RK_BEHIND));
-    return answer_error(response, error_http_status(RK_BEHIND), ERROR_FEATURE_LEVEL_TOO_LOW,
-                        "Quotas need feature level 15. Upgrade every member first");
+    return propose(call, &command, command.quota.prefix.size);
 }
 
 static void change_finish(struct api_call *call, const struct sm_result *result,

@@ -4,7 +4,7 @@
 
 #include "api/api.h"
 
-/* Whether a put or patch declares itself a hotfix, and its command can record that. For a route's `begin` function. */
+/* Whether a put or patch declares itself a hotfix. For a route's `begin` function. */
 bool api_quota_is_hotfix(const struct api_call *call);
 
 /* Whether the caller may learn the size and the number of keys of a folder that has a quota. */

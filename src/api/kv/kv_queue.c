@@ -7,7 +7,6 @@
 #include "api/propose.h"
 #include "api/request.h"
 #include "api/schema/validator.h"
-#include "base/feature_levels.h"
 #include "base/frame.h"
 #include "base/net/local_proxy.h"
 #include "base/text/parse.h"
@@ -31,7 +30,6 @@ enum api_action kv_queue_begin(struct api_call *call, const struct sm_command *a
 {
     const struct sm_kv_op *op = &acquire->op;
     const char *header = http_request_header(call->request, PROXY_QUEUE_HEADER);
-    const bool has_level = call->root->feature_level >= RK_FEATURE_LEVEL_MAX;
     struct sm_kv_entry entry;
 
     /* A proxy without this header would abandon the request and repeat it. */
@@ -41,11 +39,11 @@ enum api_action kv_queue_begin(struct api_call *call, const struct sm_command *a
     call->is_queued = true;
     call->token = NULL; /* a recorded refusal would be the result of each later attempt */
     call->has_proxy_key = false;
-    call->queue_after = has_level ? after_of(header) : 0;
+    call->queue_after = after_of(header);
     call->queue_fence = sm_lock_fence(call->root, op->key, &op->session);
     if (op->value.size > 0) {
         struct sm_command write = *acquire;
-        write.op.index = has_level ? call->queue_fence : 0;
+        write.op.index = call->queue_fence;
         return validator_propose(call, &write, (size_t)op->key.size + op->value.size, response);
     }
     call->written_hash = 0;

@@ -306,12 +306,10 @@ static enum cli_exit verified_restore(struct cli *cli, const struct args *args,
     const enum cli_exit planned = restore_plan_make(cli, args, &summary->about, &plan);
 
     if (args_has(args, ARGS_DRY_RUN)) {
-        return planned == CLI_REFUSED || restore_preview(cli, args, disk, summary, &plan)
-                   ? planned
-                   : CLI_INCOMPLETE;
+        return restore_preview(cli, args, disk, summary, &plan) ? planned : CLI_INCOMPLETE;
     }
     if (planned != CLI_DONE || !is_confirmed(cli, args, disk, summary, &plan) ||
-        !restore_upload(cli, args, disk, summary, &plan)) {
+        !restore_upload(cli, args, disk, summary)) {
         return CLI_REFUSED;
     }
     loopback_hosts_warn(cli);

@@ -1,6 +1,5 @@
 #include "cli/cluster/restore_plan.h"
 
-#include "base/feature_levels.h"
 #include "base/net/http_status.h"
 #include "cli/call.h"
 
@@ -20,14 +19,8 @@ enum cli_exit restore_plan_make(const struct cli *cli, const struct args *args,
     ret->keeps_tokens = args_has(args, ARGS_KEEP_TOKENS) || (ret->is_own && !about->undoes_tokens &&
                                                              !args_has(args, ARGS_NO_KEEP_TOKENS));
     ret->keeps_services =
-        ret->feature_level >= RK_FEATURE_LEVEL_MAX &&
-        (args_has(args, ARGS_KEEP_SERVICES) ||
-         (ret->is_own && !about->undoes_services && !args_has(args, ARGS_NO_KEEP_SERVICES)));
-    if (has_answer && args_has(args, ARGS_KEEP_SERVICES) && !ret->keeps_services) {
-        cli_note(cli, "nothing was changed: --keep-services needs feature level 15, which the "
-                      "cluster reaches when all members are upgraded");
-        return CLI_REFUSED;
-    }
+        args_has(args, ARGS_KEEP_SERVICES) ||
+        (ret->is_own && !about->undoes_services && !args_has(args, ARGS_NO_KEEP_SERVICES));
     return has_answer ? CLI_DONE : CLI_INCOMPLETE;
 }
 

@@ -16,8 +16,8 @@ struct restore_plan {
     bool keeps_services;
 };
 
-/* Sends a request, which may log in and so supply the token. Reports a failure, for which it returns
- * CLI_INCOMPLETE if the cluster could not be asked. */
+/* Sends a request, which may log in and so supply the token. Returns CLI_INCOMPLETE, and reports that,
+ * if the cluster could not be asked. */
 enum cli_exit restore_plan_make(const struct cli *cli, const struct args *args,
                                 const struct backup_about *about, struct restore_plan *ret);
 

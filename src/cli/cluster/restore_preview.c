@@ -95,8 +95,7 @@ static void fate_find(struct preview *preview, bool keeps_tokens)
     preview->diff.keeps_acls = preview->fate == FATE_KEPT;
     preview->diff.keeps_prefixes =
         preview->diff.keeps_acls ||
-        (preview->plan->is_own && !preview->summary->about.undoes_tokens &&
-         preview->plan->feature_level >= RK_FEATURE_LEVEL_MAX);
+        (preview->plan->is_own && !preview->summary->about.undoes_tokens);
 }
 
 static void on_key(void *context, enum backup_change change, struct rk_bytes key)

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "base/feature_levels.h"
 #include "base/heap.h"
 #include "base/net/http_status.h"
 #include "cli/call.h"
@@ -170,12 +169,9 @@ static void failure_print(const struct upload *upload)
 }
 
 bool restore_upload(const struct cli *cli, const struct args *args, struct backup_disk *disk,
-                    const struct backup_summary *summary, const struct restore_plan *plan)
+                    const struct backup_summary *summary)
 {
-    /* During a rolling upgrade, the node may be one that keeps the tokens only on request. */
-    const bool keeps_tokens = args_has(args, ARGS_KEEP_TOKENS) ||
-                              (plan->keeps_tokens && plan->feature_level < RK_FEATURE_LEVEL_MAX &&
-                               cli->credentials.token[0] != '\0');
+    const bool keeps_tokens = args_has(args, ARGS_KEEP_TOKENS);
     struct upload upload = {.cli = cli,
                             .keeps_tokens = keeps_tokens,
                             .deadline_ms = rk_monotonic_ms() + args->timeout_ms};

@@ -9,10 +9,10 @@
 
 #include "backup/backup_file.h"
 #include "cli/backup_disk.h"
-#include "cli/cluster/restore_plan.h"
+#include "cli/cli.h"
 
 /* Returns false after reporting a failure. */
 bool restore_upload(const struct cli *cli, const struct args *args, struct backup_disk *disk,
-                    const struct backup_summary *summary, const struct restore_plan *plan);
+                    const struct backup_summary *summary);
 
 #endif

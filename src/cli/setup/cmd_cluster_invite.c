@@ -9,7 +9,6 @@
 #include "base/clock.h"
 #include "base/crc32c.h"
 #include "base/equal.h"
-#include "base/feature_levels.h"
 #include "base/net/http_status.h"
 #include "base/net/local_proxy.h"
 #include "cli/defaults.h"
@@ -430,8 +429,21 @@ static json_t *token_draft(const struct args *args, bool is_app)
     return token;
 }
 
-static bool program_token_add(struct invite *invite, const struct args *args, bool is_app,
-                              bool may_discard)
+static bool is_output_file(void)
+{
+    struct stat status;
+
+    return fstat(STDOUT_FILENO, &status) == 0 && S_ISREG(status.st_mode);
+}
+
+/* A group's invitation is meant for further machines. So may be a file for an app, whose token is bound to no name. */
+static bool is_for_one_machine(const struct args *args)
+{
+    return args->host_prefix == NULL &&
+           (args_has(args, ARGS_SERVICE, ARGS_MACHINE) || !is_output_file());
+}
+
+static bool program_token_add(struct invite *invite, const struct args *args, bool is_app)
 {
     const bool is_second = is_app && args_has(args, ARGS_SERVICE);
     json_t *token = token_draft(args, is_app);
@@ -439,7 +451,8 @@ static bool program_token_add(struct invite *invite, const struct args *args, bo
 
     if (!(is_app ? app_grant(invite, args->app_identities.values[0], token)
                  : services_grant(invite, args, token)) ||
-        (may_discard && has_room(token) && !policy_attach(&invite->site, &unused_policy, token))) {
+        (is_for_one_machine(args) && has_room(token) &&
+         !policy_attach(&invite->site, &unused_policy, token))) {
         json_decref(token);
         return false;
     }
@@ -459,36 +472,15 @@ static bool program_token_add(struct invite *invite, const struct args *args, bo
     return true;
 }
 
-static bool is_output_file(void)
-{
-    struct stat status;
-
-    return fstat(STDOUT_FILENO, &status) == 0 && S_ISREG(status.st_mode);
-}
-
-/* A group's invitation is meant for further machines. So may be a file for an app, whose token is bound to no name. */
-static bool is_for_one_machine(const struct args *args)
-{
-    return args->host_prefix == NULL &&
-           (args_has(args, ARGS_SERVICE, ARGS_MACHINE) || !is_output_file());
-}
-
 static bool programs_invite(struct invite *invite, const struct args *args)
 {
-    json_t *status = requests_fetch(&invite->site, "GET", "/v1/status/node", NULL);
-    const bool is_known = status != NULL;
-    /* An older member cannot record that an invitation is used. */
-    const bool may_discard = is_for_one_machine(args) &&
-                             reply_take_number(status, "feature_level") >= RK_FEATURE_LEVEL_MAX;
     char list[ADDRESS_LIST_SIZE] = "";
 
-    json_decref(status);
     /* Programs use the first node that responds, so each machine gets another order. */
     member_addresses_add(invite, (size_t)(rk_random_u64() % UINT16_MAX), list);
     invitation_set(&invite->invitation, INVITATION_ADDRESSES, rk_bytes_of(list));
-    return is_known &&
-           (!args_has(args, ARGS_SERVICE) || program_token_add(invite, args, false, may_discard)) &&
-           (!args_has(args, ARGS_APP) || program_token_add(invite, args, true, may_discard));
+    return (!args_has(args, ARGS_SERVICE) || program_token_add(invite, args, false)) &&
+           (!args_has(args, ARGS_APP) || program_token_add(invite, args, true));
 }
 
 /* -- the command -- */

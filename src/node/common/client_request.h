@@ -42,14 +42,12 @@ enum restore_choice { RESTORE_BY_ORIGIN, RESTORE_KEEP, RESTORE_REPLACE };
 /* CLIENT_RESTORE: the backup to restore, and the result. */
 struct client_restore {
     struct restore_undo *undo; /* borrowed; NULL: the present state is not stored */
-    struct rk_bytes author;    /* borrowed; encoded, or empty below feature level 15 */
+    struct rk_bytes author;    /* borrowed; encoded */
     char undo_path[PATH_MAX];
     bool is_undo_behind; /* the file lacked the last writes when the restore went on */
     char cluster_id[33];
     enum restore_choice tokens;
     enum restore_choice services;
-    uint16_t
-        lacked_options; /* those of enum sm_restore_option that it would have had at level 15 */
     bool backup_has_acls;
     raft_index backup_index;
     struct spool *spool; /* the node takes ownership and sets this to NULL */

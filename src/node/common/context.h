@@ -80,10 +80,6 @@ struct node_context {
     /* The state has all writes that were acknowledged by then; 0: unknown. */
     uint64_t current_as_of_ms;
 
-    /* Written by level_request.h. */
-    /* Why the leader last refused to raise the feature level, or "". */
-    char level_obstacle[NODE_OBSTACLE_SIZE];
-
     /* Written by quota.h. */
     uint64_t state_size;  /* the size that counts against max-state-size */
     uint64_t data_size;   /* state_size without the key history, which shrinks to make room */

@@ -2,7 +2,6 @@
 
 #include <string.h>
 
-#include "base/feature_levels.h"
 #include "base/min.h"
 #include "statemachine/sm.h"
 
@@ -27,15 +26,15 @@ void expiry_applied(struct node_expiry *expiry, raft_term term, struct rk_bytes 
     }
 }
 
-/* A follower's snapshot may contain the pause. */
+/* A follower's snapshot may contain the pause. A leader of 0.10.0 proposes none below the level at which this version serves. */
 static bool is_term_settled(const struct node_expiry *expiry, const struct node_context *context)
 {
     const raft_term term = context->view.hard_state.term;
 
     return expiry->settled_term == term || expiry->paused_term == term ||
            (!context_is_leader(context) && context->view.snapshot.term == term) ||
-           (expiry->applied_term == term && (sm_feature_level(context->sm) < RK_FEATURE_LEVEL_MAX ||
-                                             sm_view(context->sm).sessions == NULL));
+           (expiry->applied_term == term &&
+            (context_is_below_serving_level(context) || sm_view(context->sm).sessions == NULL));
 }
 
 /* A sole voter has nobody to hear from, and may sleep for any time. */

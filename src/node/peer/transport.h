@@ -25,7 +25,6 @@ enum outgoing_type {
     OUTGOING_SNAPSHOT,
     OUTGOING_MONITOR,
     OUTGOING_COPY_CHECK,
-    OUTGOING_LEVEL,
 };
 
 /* A request in flight, with what is needed to handle its response. It is the link's cookie. */

@@ -2,7 +2,6 @@
 
 #include <string.h>
 
-#include "base/feature_levels.h"
 #include "base/min.h"
 #include "node/log/log.h"
 
@@ -26,11 +25,6 @@ void journal_feed_open(struct journal_feed *feed, struct proposals *proposals)
 void journal_feed_close(struct journal_feed *feed)
 {
     rk_buf_done(&feed->outages);
-}
-
-static bool has_level(const struct node_context *context)
-{
-    return sm_feature_level(context->sm) >= RK_FEATURE_LEVEL_MAX;
 }
 
 static uint64_t wall_ms(const struct proposals *proposals)
@@ -70,7 +64,7 @@ void journal_feed_outage(void *context, const struct journal_event *event)
 {
     struct journal_feed *feed = context;
 
-    if (!has_level(feed->proposals->context) ||
+    if (context_is_below_serving_level(feed->proposals->context) ||
         (feed->outages.size == 0 && is_no_return(feed, event))) {
         return;
     }
@@ -106,7 +100,7 @@ void journal_feed_propose(struct proposals *proposals, const struct journal_even
     rk_buf_init(&events, EVENT_SIZE_MAX);
     journal_event_write(&events, event);
     command.journal.events = rk_buf_bytes(&events);
-    if (has_level(proposals->context)) {
+    if (!context_is_below_serving_level(proposals->context)) {
         (void)proposals_add_own(proposals, &command);
     }
     rk_buf_done(&events);
@@ -154,7 +148,7 @@ static bool may_propose(const struct journal_feed *feed)
     const struct node_context *context = feed->proposals->context;
 
     return context_may_propose(context, feed->proposed) &&
-           context_has_applied_earlier_terms(context) && has_level(context);
+           context_has_applied_earlier_terms(context);
 }
 
 uint64_t journal_feed_deadline_ms(const struct journal_feed *feed)

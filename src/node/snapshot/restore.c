@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/feature_levels.h"
 #include "base/heap.h"
 #include "base/min.h"
 #include "node/common/command_frame.h"
@@ -144,9 +143,7 @@ static void send_end(struct node_restore *restore)
     if (sm_author_decode(restore->progress.request->restore->author, &event.author) != RK_OK) {
         event.author = (struct sm_author){.has_accessor = false};
     }
-    if (context_serving_level(restore->env->context) >= RK_FEATURE_LEVEL_MAX) {
-        journal_event_write(&encoded, &event);
-    }
+    journal_event_write(&encoded, &event);
     restore->progress.is_ending = true;
     send_part(restore, &(struct sm_command){.type = SM_COMMAND_RESTORE_END,
                                             .restore = {.id = restore->progress.id,
@@ -224,19 +221,14 @@ static void undo_await(struct node_restore *restore)
 
 /* --- deciding what is restored --- */
 
-/* A backup of this cluster is restored for its data, unless it undoes a restore that replaced more. Returns false if the
- * request needs a higher level. */
-static bool choices_resolve(struct restore_progress *progress, const struct node_context *context)
+/* A backup of this cluster is restored for its data, unless it undoes a restore that replaced more. */
+static void choices_resolve(struct restore_progress *progress, const struct node_context *context)
 {
     struct client_restore *request = progress->request->restore;
     const struct backup_about *about = &progress->source->summary.about;
     const bool is_own = backup_is_of_cluster(about, request->cluster_id);
-    const bool has_level = context_serving_level(context) >= RK_FEATURE_LEVEL_MAX;
 
     request->backup_has_acls = progress->source->summary.has_acls;
-    if (request->services == RESTORE_KEEP && !has_level) {
-        return false;
-    }
     if (request->tokens == RESTORE_BY_ORIGIN) {
         request->tokens = is_own && !about->undoes_tokens && sm_view(context->sm).acl_index > 0
                               ? RESTORE_KEEP
@@ -251,12 +243,6 @@ static bool choices_resolve(struct restore_progress *progress, const struct node
                              : request->backup_has_acls ? 0
                                                         : SM_RESTORE_MAY_END_ACLS;
     }
-    if (!has_level) {
-        request->lacked_options = progress->options;
-        request->services = RESTORE_REPLACE;
-        progress->options = 0;
-    }
-    return true;
 }
 
 void restore_checked(struct node_restore *restore, const struct snap_job *job)
@@ -277,12 +263,7 @@ void restore_checked(struct node_restore *restore, const struct snap_job *job)
         finish(restore, RK_BEHIND);
         return;
     }
-    if (!choices_resolve(&restore->progress, restore->env->context)) {
-        source->why = "keeping the instances needs feature level 15, which the cluster reaches "
-                      "when all members are upgraded";
-        finish(restore, RK_BEHIND);
-        return;
-    }
+    choices_resolve(&restore->progress, restore->env->context);
     source->why = quota_restore_refusal(&restore->writes->proposals->quota, restore->env->context,
                                         source->summary.state_size);
     restore->progress.id = rk_prng_next(restore->env->consensus->prng) | 1;

@@ -340,8 +340,6 @@ static void copy_view(const struct node_status *status, struct node_view *view)
         .vitals = status->sampler.vitals,
     };
     memcpy(view->node_name, context->options->node_id, sizeof(view->node_name));
-    (void)snprintf(view->level_obstacle, sizeof(view->level_obstacle), "%s",
-                   context->level_obstacle);
     if (cluster_id_is_set(context->membership.cluster)) {
         cluster_id_format(context->membership.cluster, view->cluster_id);
     }

@@ -121,19 +121,13 @@ static void check_level(struct node_view *view)
         return;
     }
     view->is_ready = false;
-    if (view->level_obstacle[0] == '\0') {
-        (void)snprintf(reason, size,
-                       "waiting for the leader to raise the feature level from %u to %d",
-                       view->feature_level, RK_FEATURE_LEVEL_MIN);
-        return;
-    }
     (void)snprintf(
         reason, size,
-        "this version serves from feature level %d, and the leader cannot raise the cluster from "
-        "level %u: %s. "
-        "If that member is running, restart it with 0.9.0 or later and without feature-level-max. "
+        "waiting for the leader to raise the feature level from %u to %d. If this lasts, "
+        "`raftkv doctor` names the member that prevents it. "
+        "If that member is running, restart it with 0.10.0 or later and without feature-level-max. "
         "If it is down and cannot return soon, run `raftkv leader transfer %s`",
-        RK_FEATURE_LEVEL_MIN, view->feature_level, view->level_obstacle, view->node_name);
+        view->feature_level, RK_FEATURE_LEVEL_MIN, view->node_name);
 }
 
 /* A balancer may probe without TLS, and must not choose a node that every client refuses. */

@@ -2,12 +2,12 @@
 #include <string.h>
 
 #include "base/equal.h"
-#include "base/feature_levels.h"
 #include "base/net/local_proxy.h"
 #include "registry/maintenance.h"
 #include "registry/mark.h"
 #include "registry/report.h"
 #include "statemachine/apps/rollout.h"
+#include "statemachine/levels.h"
 #include "statemachine/sm_internal.h"
 
 static void add(struct sm *sm, struct journal_event event)
@@ -20,7 +20,7 @@ void journal_add_offline(struct sm *sm, const struct journal_event *event)
     const struct sm_root root = sm_view(sm);
     const struct sm_place place = {.index = root.last_applied, .time_ms = root.time_ms};
 
-    if (sm_feature_level(sm) >= RK_FEATURE_LEVEL_MAX) {
+    if (sm_feature_level(sm) >= SM_JOURNAL_LEVEL) {
         journal_apply(&sm->journal, &place,
                       &(struct sm_command_journal){.wall_ms = event->wall_ms});
         journal_add(&sm->journal, &place, *event);

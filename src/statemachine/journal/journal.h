@@ -147,7 +147,7 @@ struct journal_event journal_event_read(struct rk_reader *in);
 /* Returns the action that a command records if it changes anything, or JOURNAL_NO_ACTION. */
 enum journal_action journal_action_of(const struct sm_command *command);
 
-/* Records an event at the last applied index, for a tool that rewrites a stopped node's state. It needs this release's feature level. */
+/* Records an event at the last applied index, for a tool that rewrites a stopped node's state. It does nothing below the journal's feature level. */
 struct sm;
 void journal_add_offline(struct sm *sm, const struct journal_event *event);
 

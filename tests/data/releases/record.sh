@@ -7,6 +7,11 @@
 #   export.json     an export of its keys
 #   responses.json  the release's responses to reads of that state, by path
 #   keys            the encryption keys, if the directory and the backup are encrypted
+#
+# From 0.10.0 on, it also holds:
+#
+#   undo.rkb        the file that undoes a restore which replaced that state, with its tokens and instances
+#   proxy/          a proxy's files `members` and `members.lookups`, and in `answer.json` the lookup that it has saved
 # shellcheck disable=SC2317 # wait_for calls the conditions
 # shellcheck source-path=SCRIPTDIR source=../../integration/lib.sh
 . "$(dirname "$0")/../../integration/lib.sh"
@@ -160,6 +165,43 @@ populate() { # NAME
     machine_add "$1-dead"
     wait_for 30 "the mark of a dead machine" is_marked_dead "$1-dead"
     PATHS+=("catalog/service/$1-local" "health/checks/$1-dead")
+
+    [ "$OLD_LEVEL" -ge 15 ] || return 0
+    send "quota/$1-full/" '{"MaxSize": 4096, "MaxKeys": 1}' -H 'X-Raftkv-Message: One key is enough'
+    send "kv/$1-full/only" 1 -H 'X-Raftkv-Hotfix: true'
+    send "quota/$1-lifted/" '{"MaxKeys": 1}'
+    as "$TOKEN" 200 DELETE 1 "quota/$1-lifted/"
+}
+
+# The events of keys are left out, because they come from the key history, which drops old versions.
+log_path() {
+    local kinds=app,rollout,service,machine,drain,lock,acl,schema,secret,quota,history,restore,member,leader
+    as "$TOKEN" 200 GET 1 log
+    echo "log?kind=$kinds&limit=1000&until=$(jq .Index <<<"$BODY")"
+}
+
+# A saved lookup expires after three days. The proxy's clock is therefore a century ahead, which makes the file count as new.
+lookups_save() {
+    local proxy
+    mkdir "$OUT/proxy"
+    shims_use 2
+    shim_set 2 $((100 * 365 * 86400)) 0 0
+    ports_choose 1
+    RAFTKV_CLIENT_ENV=/dev/null ${WRAP[2]} "$OLD_RELEASE/raftkv" proxy --addr "$(url 1)" --listen "127.0.0.1:$PORT" \
+        --members-file "$OUT/proxy/members" 2>"$WORK/proxy.log" &
+    proxy=$!
+    CHILDREN+=("$proxy")
+    wait_for 20 "the proxy's members" test -s "$OUT/proxy/members"
+    http GET "http://127.0.0.1:$PORT/v1/health/service/in-log?passing" -H "X-Consul-Token: $TOKEN"
+    jq -e 'select(length == 1)' <<<"$BODY" >"$OUT/proxy/answer.json" || fail "the proxy's answer is $BODY"
+    kill -TERM "$proxy"
+    wait "$proxy"
+    [ -s "$OUT/proxy/members.lookups" ] || fail "the proxy has saved no lookups: $(<"$WORK/proxy.log")"
+}
+
+undo_save() {
+    send 'snapshot/restore?keep-tokens=false&keep-services=false' "@$WORK/empty.rkb"
+    cp "$(jq -r .UndoFile <<<"$BODY")" "$OUT/undo.rkb" || fail "no undo file: $BODY"
 }
 
 has_snapshot() {
@@ -176,6 +218,7 @@ cluster_new 1 "${KEYS[@]}"
 [ "$OLD_LEVEL" -lt 4 ] || FLAGS+=(--acl on)
 cluster_start
 [ "$OLD_LEVEL" -lt 4 ] || send 'acl/bootstrap?insecure-peers' "{\"BootstrapSecret\": \"$TOKEN\"}"
+[ "$OLD_LEVEL" -lt 15 ] || cli snapshot save "$WORK/empty.rkb" "${KEYS[@]}"
 populate in-snapshot
 node_stop 1
 EXTRA[1]='--snapshot-entries 10'
@@ -185,8 +228,10 @@ node_stop 1
 EXTRA[1]=
 cluster_start
 populate in-log
+[ "$OLD_LEVEL" -lt 15 ] || PATHS+=(quota "$(log_path)")
 
 for path in "${PATHS[@]}"; do
+    proxies_renew
     as "$TOKEN" 200 GET 1 "$path"
     jq --arg path "$path" '{($path): .}' <<<"$BODY" >>"$WORK/responses" || fail "$path: $BODY"
 done
@@ -195,7 +240,14 @@ proxies_renew
 cli snapshot save "$OUT/backup.rkb" "${KEYS[@]}"
 cli kv export >"$OUT/export.json"
 node_stop 1
-mv "$WORK/d1" "$OUT/data"
+cp -a "$WORK/d1" "$OUT/data"
+if [ "$OLD_LEVEL" -ge 15 ]; then
+    cluster_start
+    lookups_save
+    proxies_renew
+    undo_save
+    node_stop 1
+fi
 tar --owner=0 --group=0 --numeric-owner --exclude=ballast --exclude=LOCK -czf "$ARCHIVE" -C "$OUT" . ||
     fail "cannot pack $ARCHIVE"
 finish

@@ -424,22 +424,13 @@ def test_own_backup_is_limited_only_by_memory() -> None:
             check("max-restore-size" in said, said)
 
 
-def test_below_level_15_the_tokens_stay_and_the_instances_are_replaced() -> None:
-    with Cluster("raftkvd", 1, [*ACL, "--feature-level-max", "14"]) as cluster:
+def test_preview_tells_that_a_higher_level_is_refused() -> None:
+    with Cluster("raftkvd", 1) as higher:
+        Operator(higher.nodes[0]).run("snapshot save higher.rkb")
+        level = higher.nodes[0].json("/v1/status/node")["feature_level"]
+    with Cluster("raftkvd", 1, ["--feature-level-max", str(level - 1)]) as cluster:
         operator = Operator(cluster.nodes[0])
-        operator.bootstrap()
-        operator.register("stopped")
-        operator.run("snapshot save level14.rkb")
-        operator.put("agent/service/deregister/stopped?node=h1")
-        newer = operator.put("acl/token", {})["SecretID"]
-        check("level 15" in operator.run("snapshot restore level14.rkb --keep-services", status=1), "silent")
-        refusal = operator.send("PUT", "snapshot?keep-services", Path("level14.rkb").read_bytes())
-        same(refusal.headers["X-Raftkv-Error"], "feature-level-too-low")
-        check("below feature level 15" in operator.run("snapshot restore level14.rkb"), "it is silent")
-        same((operator.names(), operator.is_valid(newer)), (["stopped"], True))
-        with Cluster("raftkvd", 1) as higher:
-            Operator(higher.nodes[0]).run("snapshot save level15.rkb")
-        check("would refuse" in operator.run("snapshot restore level15.rkb --dry-run", status=3), "no cause")
+        check("would refuse" in operator.run("snapshot restore higher.rkb --dry-run", status=3), "no cause")
 
 
 def test_preview_counts_only_what_changes() -> None:

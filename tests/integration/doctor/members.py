@@ -122,8 +122,8 @@ def test_slow_link(cluster):
 
 
 def test_lower_feature_level_is_not_made_permanent_during_an_upgrade(_):
-    with Patient(2, ["--feature-level-max=14"]) as cluster:
-        cluster.nodes[1].flags.remove("--feature-level-max=14")
+    with Patient(2, ["--feature-level-max=15"]) as cluster:
+        cluster.nodes[1].flags.remove("--feature-level-max=15")
         cluster.restart(cluster.nodes[1])
         finding = cluster.finds("settings-differ", "warning", evidence="feature-level-max")
         check("upgrade first" in finding["remedy"], finding)

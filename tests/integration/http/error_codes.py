@@ -162,9 +162,11 @@ def test_denied_restore_has_the_same_code_at_any_size():
 def test_followers_relay_the_codes_of_the_leader():
     with Cluster(RAFTKVD, 1) as newer:
         node, = newer.nodes
-        wait_for("the highest level", lambda: node.json("/v1/status/node")["feature_level"] > 14)
+        highest = node.json("/v1/status/node")["feature_level_max"]
+        wait_for("the highest level", lambda: node.json("/v1/status/node")["feature_level"] == highest)
         newer_backup = node.request("GET", "/v1/snapshot").body
-    with Cluster(RAFTKVD, 3, ["--feature-level-max", "14", "--max-state-size", "65536"]) as cluster:
+    flags = ["--feature-level-max", str(highest - 1), "--max-state-size", "65536"]
+    with Cluster(RAFTKVD, 3, flags) as cluster:
         def everywhere(*case):
             for node in cluster.nodes:  # an election may interrupt an attempt
                 wait_for(f"{case[1]} from {node.name}", lambda: expect(node, *case), ignore=(AssertionError,))

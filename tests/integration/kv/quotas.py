@@ -57,12 +57,11 @@ class User:
 
 
 @contextlib.contextmanager
-def secured(*flags: str, count: int = 1, level: int = 15) -> Iterator[tuple[Cluster, User]]:
+def secured(*flags: str, count: int = 1) -> Iterator[tuple[Cluster, User]]:
     common = ["--acl", "on", "--busy-poll", "off", "--election-timeout", "2s"]
     with Cluster("raftkvd", count, [*common, *flags]) as cluster:
         cluster.wait_for_leader()
         node = min(cluster.nodes, key=Node.is_leader)
-        wait_for("the level", lambda: node.json("/v1/status/node")["feature_level"] >= level)
         admin = User(node, User(node).put("acl/bootstrap?insecure-peers")["SecretID"])
         wait_for("the history", lambda: admin.get("history/config")["Enabled"])
         yield cluster, admin
@@ -253,20 +252,6 @@ def test_input_is_completed_or_refused() -> None:
              "SIZE\tKEYS\tFOLDER\n174 B\t2\t(not in a subfolder)\n174 B\t2\t(total)\n")
         admin.run("quota delete team")
         same(admin.get("quota"), [])
-
-
-def test_quotas_wait_for_the_feature_level() -> None:
-    with secured("--feature-level-max", "14", count=3, level=14) as (cluster, admin):
-        for method in "PUT", "DELETE":
-            response = admin.send(method, "quota/a/", {"MaxKeys": 1} if method == "PUT" else None, 500)
-            same((response.headers["X-Raftkv-Error"], response.headers["X-Raftkv-Outcome"]),
-                 ("feature-level-too-low", "not-done"))
-        admin.send("PUT", "kv/a/1", "1", headers={"X-Raftkv-Hotfix": "true"})
-        same((admin.get("quota"), admin.get("du/a/")["Keys"]), ([], 1))
-        for node in cluster.nodes:
-            node.stop()
-        log = admin.run(f"inspect --data-dir {admin.node.data_dir}")
-        check('"a/1"' in log and '"hotfix"' not in log, "the previous release cannot read the put")
 
 
 def test_keys_leave_room_for_services_sessions_and_tokens() -> None:

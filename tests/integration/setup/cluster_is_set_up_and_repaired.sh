@@ -100,7 +100,8 @@ expect_voters m1 "n1 n2 n3 n4 n5"
 
 note "a node that is too old"
 invite 7 >invitation7 || fail "invite n7"
-RAFTKV_FEATURE_LEVEL_MAX=14 refused 'n7: it is too old' raftkv cluster join --dir m7 --timeout "$(scaled 10)s" <invitation7
+previous_level=$(awk '!/^#/ { print $3; exit }' "$TESTS_DIR/releases.txt")
+RAFTKV_FEATURE_LEVEL_MAX=$previous_level refused 'n7: it is too old' raftkv cluster join --dir m7 --timeout "$(scaled 10)s" <invitation7
 on m1 member remove n7 || fail "remove n7"
 machine_kill m7
 

@@ -216,14 +216,4 @@ before=$(holds m2)
 joins m2
 says 'keeps its token'
 [ "$(holds m2)" = "$before" ] || fail "a token that may be discarded has replaced one that works"
-
-note "a cluster at the previous feature level discards no token"
-machine_kill m3
-mv m1 lost
-RAFTKV_FEATURE_LEVEL_MAX=14 must cluster init "n1=$NET.1" --dir m1 >/dev/null
-pipe m10 '--service=web --app=shop'
-before=$(holds m10)
-pipe m10 '--service=web --app=shop'
-[ "$(holds m10)" = "$before" ] || fail "the machine has changed"
-[ "$(grep -c "invitation's token stays valid" said)" = 2 ] || fail "join said: $(<said)"
 machines_finish

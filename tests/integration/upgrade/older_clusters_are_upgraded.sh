@@ -22,50 +22,43 @@ has_passed() { # TIME_MS
     [ "$(now_ms)" -ge "$1" ]
 }
 
-for level in 2 $((OLD_LEVEL - 1)); do
-    old_cluster_start 3 $level
-    all_stop
-    version_start new 1
-    version_start new 2
-    cluster_wait
-    level_wait "$OLD_LEVEL"
-    expect_get 2 before $level
-    put 1 after $level
+old_cluster_start 3 "$LOW_LEVEL"
+all_stop
+version_start new 1
+version_start new 2
+cluster_wait
+level_wait "$OLD_LEVEL"
+expect_get 2 before "$LOW_LEVEL"
+put 1 after "$LOW_LEVEL"
 
-    version_start old 3 $level
-    wait_for 20 "the leader's log" while_unready log_says "$LEADER" 'event=member_too_old member=n3'
-    wait_for 20 "the leader's status" while_unready leader_shows_the_reason
-    wait_for 20 "the refused member's log" while_unready log_says 3 'too old'
-    wait_for 20 "two election timeouts" while_unready has_passed $(($(now_ms) + 2 * ELECTION_MS))
-    [ "$(node_field 3 .feature_level)" -le $level ] || fail "the refused member has received entries"
-    put 2 after $level
+version_start old 3 "$LOW_LEVEL"
+wait_for 20 "the leader's log" while_unready log_says "$LEADER" 'event=member_too_old member=n3'
+wait_for 20 "the leader's status" while_unready leader_shows_the_reason
+wait_for 20 "the refused member's log" while_unready log_says 3 'too old'
+wait_for 20 "two election timeouts" while_unready has_passed $(($(now_ms) + 2 * ELECTION_MS))
+[ "$(node_field 3 .feature_level)" -le "$LOW_LEVEL" ] || fail "the refused member has received entries"
+put 2 after "$LOW_LEVEL"
 
-    version_change new 3
-    cluster_wait
-    expect_get 3 after $level stale
-    level_wait "$NEW_LEVEL"
+version_change new 3
+cluster_wait
+expect_get 3 after "$LOW_LEVEL" stale
+level_wait "$NEW_LEVEL"
 
-    # The key history would begin to keep overwritten secrets, so it stays off in a cluster that began without it.
-    if [ $level = 2 ]; then
-        as '' 409 GET 1 'kv/before?history'
-        "${CLI[new]}" --addr "$(url 1)" history enable >/dev/null || fail "cannot enable the history"
-    fi
-    put 2 before new
-    as '' 200 GET 3 'kv/before?history'
-    [ "$(jq -r 'map(.Value | @base64d) | join(" ")' <<<"$BODY")" = "new $level" ] || fail "the history is $BODY"
+put 2 before new
+as '' 200 GET 3 'kv/before?history'
+[ "$(jq -r 'map(.Value | @base64d) | join(" ")' <<<"$BODY")" = "new $LOW_LEVEL" ] || fail "the history is $BODY"
 
-    old_cluster_start 3 $level
-    writers_start "from-$level" 4 10
-    leader_wait
-    for i in $((LEADER % 3 + 1)) $(((LEADER + 1) % 3 + 1)) "$LEADER"; do
-        version_change new "$i"
-        wait_for 20 "node $i to run" answers_health "$i"
-        writers_advance "from-$level" 20
-    done
-    level_wait "$NEW_LEVEL"
-    writers_stop "from-$level"
-    load_verify_all "from-$level"
-    note "rolling upgrade from a release of feature level $level: $LOAD"
+old_cluster_start 3 "$LOW_LEVEL"
+writers_start "from-$LOW_LEVEL" 4 10
+leader_wait
+for i in $((LEADER % 3 + 1)) $(((LEADER + 1) % 3 + 1)) "$LEADER"; do
+    version_change new "$i"
+    wait_for 20 "node $i to run" answers_health "$i"
+    writers_advance "from-$LOW_LEVEL" 20
 done
+level_wait "$NEW_LEVEL"
+writers_stop "from-$LOW_LEVEL"
+load_verify_all "from-$LOW_LEVEL"
+note "rolling upgrade from a release of feature level $LOW_LEVEL: $LOAD"
 expect_no_repair
 finish

@@ -1,7 +1,7 @@
 #!/bin/bash
-# A cluster of the previous release is upgraded one member at a time, and no read or write fails. The first upgraded member
-# brings the cluster to that release's highest feature level, at which a member can still return to it. The last one
-# opens the next level. LEVELS lists the levels at which the cluster stands before.
+# A cluster of the previous release is upgraded one member at a time, and no read or write fails. Until the last member is upgraded,
+# the cluster stays at that release's highest feature level, at which a member can still return to it. With IS_HELD,
+# feature-level-max has kept the cluster one level lower.
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
 # shellcheck source-path=SCRIPTDIR source=versions.sh
@@ -28,32 +28,31 @@ replace() { # VERSION NODE
     rm -f "$excuse"
 }
 
-for level in ${LEVELS:-12}; do
-    load=from-$level
-    old_cluster_start 3 "$level"
-    strict_writers_start "$load"
+level=$OLD_LEVEL
+[ -z "${IS_HELD:-}" ] || level=$LOW_LEVEL
+load=from-$level
+old_cluster_start 3 "$level"
+strict_writers_start "$load"
 
-    # The one preparation removes feature-level-max, which does not raise the level.
-    for i in 1 2 3; do
-        replace old "$i"
-    done
-    level_is "$level" || fail "the cluster has left feature level $level before the upgrade"
-
-    leader_wait
-    last=$LEADER first=$((LEADER % 3 + 1)) second=$(((LEADER + 1) % 3 + 1))
-    replace new $first
-    level_wait "$OLD_LEVEL"
-    replace new $second
-    replace old $first
-    replace new $first
-    level_is "$OLD_LEVEL" || fail "the level has risen although node $last is not upgraded"
-    replace new "$last"
-    level_wait "$NEW_LEVEL"
-
-    writers_stop "$load"
-    load_verify_all "$load"
-    expect_get $first before "$level"
-    note "upgraded from feature level $level: $LOAD"
+# The one preparation removes feature-level-max.
+for i in 1 2 3; do
+    replace old "$i"
 done
+level_wait "$OLD_LEVEL"
+
+leader_wait
+last=$LEADER first=$((LEADER % 3 + 1)) second=$(((LEADER + 1) % 3 + 1))
+replace new $first
+replace new $second
+replace old $first
+replace new $first
+level_is "$OLD_LEVEL" || fail "the level has risen although node $last is not upgraded"
+replace new "$last"
+level_wait "$NEW_LEVEL"
+
+writers_stop "$load"
+load_verify_all "$load"
+expect_get $first before "$level"
+note "upgraded from feature level $level: $LOAD"
 expect_no_repair
 finish

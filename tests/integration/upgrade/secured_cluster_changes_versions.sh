@@ -27,7 +27,7 @@ END
 
 NEW_RELEASE=$(dirname "$(command -v raftkvd)")
 PATH=$OLD_RELEASE:$PATH
-FIRST_LEVEL=12
+FIRST_LEVEL=$((OLD_LEVEL - 1))
 declare -A PROXY_PORT PROXY_PID
 
 # Sends a request through the proxy of m4, or of the machine in VIA.
@@ -314,12 +314,11 @@ contender_start holder m4 --addr "127.0.0.1:$PORT"
 wait_for 30 "the holder's turn" has_turns 1
 first_holder=$(holder)
 nothing_is_lost
-levels_are "== $FIRST_LEVEL" || fail "the feature levels are $(levels) before the upgrade"
+levels_are "== $OLD_LEVEL" || fail "the feature levels are $(levels) before the upgrade"
 
 RANDOM=${SEED:-1}
 RAFTKV_FEATURE_LEVEL_MAX=$OLD_LEVEL change_to "$NEW_RELEASE" "$OLD_LEVEL"
 
-# These would have raised the level before the upgrade, because they wait in a queue.
 PATH=$OLD_RELEASE:$PATH contender_start waiter-at-proxy m5 --addr "127.0.0.1:${PROXY_PORT[m5]}"
 PATH=$OLD_RELEASE:$PATH contender_start waiter-at-members m1 --addr "https://$NET.1:8500,https://$NET.2:8500,https://$NET.3:8500"
 contender_start new-waiter m4 --addr "127.0.0.1:$PORT"

@@ -1,16 +1,23 @@
 #!/bin/bash
 # While a member that is down or has a low feature-level-max keeps the cluster below the level at which this version serves, the
-# first upgraded node is not ready and names that member, and the others serve. The remedies that it suggests work.
+# first upgraded node is not ready, and the others serve. The node names that member, or refers to `raftkv doctor`, which does.
+# The remedies that it suggests work.
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
 # shellcheck source-path=SCRIPTDIR source=versions.sh
 . "$HERE/versions.sh"
 
-LOW=$((OLD_LEVEL - 1))
 CHECKS=40 # so many that every member has some
 
+# shellcheck disable=SC2317 # wait_for calls it
+obstacle_is_named() { # UPGRADED_NODE OBSTACLE_NODE
+    readyz_says "$1" "member \"n$2\" is refused" && return
+    readyz_says "$1" 'raftkv doctor' &&
+        [[ $("${CLI[new]}" --addr "$(url "$1")" doctor 2>&1 | tr -s ' \n' ' ') == *"instead of $OLD_LEVEL, because n$2 "* ]]
+}
+
 expect_obstacle() { # UPGRADED_NODE OBSTACLE_NODE
-    wait_for 20 "node $1 to name node $2" readyz_says "$1" "\"n$2\""
+    wait_for 20 "node $1 to name node $2" obstacle_is_named "$1" "$2"
     http GET "$(url "$1")/readyz"
     expect_status 503
     expect_body 'feature level'
@@ -23,8 +30,8 @@ expect_obstacle() { # UPGRADED_NODE OBSTACLE_NODE
     [ "$(header X-Raftkv-Outcome)" = not-done ] || fail "the outcome is '$(header X-Raftkv-Outcome)'"
     put "$LEADER" meanwhile "$1"
     as '' 404 GET "$LEADER" kv/held
-    ! node_is_ready "$1" || fail "node $1 is ready at feature level $LOW"
-    level_is $LOW "$LEADER" || fail "the cluster has left feature level $LOW"
+    ! node_is_ready "$1" || fail "node $1 is ready at feature level $LOW_LEVEL"
+    level_is "$LOW_LEVEL" "$LEADER" || fail "the cluster has left feature level $LOW_LEVEL"
 }
 
 # shellcheck disable=SC2317 # wait_for calls it
@@ -54,7 +61,7 @@ expect_upkeep() { # UPGRADED_NODE
     as '' 200 PUT "$LEADER" agent/service/register -d '{"Name": "job", "Check": {"TTL": "1h"}}'
     as '' 200 GET "$1" health/checks/job
     as '' 200 PUT "$1" agent/check/pass/service:job
-    ! node_is_ready "$1" || fail "node $1 is ready at feature level $LOW"
+    ! node_is_ready "$1" || fail "node $1 is ready at feature level $LOW_LEVEL"
 }
 
 expect_service() { # UPGRADED_NODE
@@ -65,7 +72,7 @@ expect_service() { # UPGRADED_NODE
 }
 
 # Node 5 is down. Five members keep their quorum, and thus their leader, while another one restarts.
-old_cluster_start 5 $LOW
+old_cluster_start 5 "$LOW_LEVEL"
 all_stop
 for i in 1 2 3 4; do
     version_start old "$i"
@@ -87,7 +94,7 @@ level_wait "$OLD_LEVEL"
 
 # One member still has feature-level-max. It is first a follower, and then the leader.
 for role in follower leader; do
-    old_cluster_start 3 $LOW
+    old_cluster_start 3 "$LOW_LEVEL"
     leader_wait
     upgraded=$((LEADER % 3 + 1)) other=$(((LEADER + 1) % 3 + 1)) limited=$LEADER
     if [ $role = follower ]; then
@@ -102,7 +109,7 @@ for role in follower leader; do
     version_change new "$upgraded"
     expect_obstacle "$upgraded" "$limited"
     # A node that refuses its leader cannot learn which entries are committed.
-    [ $role = leader ] || expect_get "$upgraded" before $LOW stale
+    [ $role = leader ] || expect_get "$upgraded" before "$LOW_LEVEL" stale
     version_change old "$limited"
     expect_service "$upgraded"
 done

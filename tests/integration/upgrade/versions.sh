@@ -4,6 +4,7 @@
 . "$HERE/release.sh"
 
 NEW_LEVEL=$((OLD_LEVEL + 1))
+LOW_LEVEL=$((OLD_LEVEL - 1)) # the lowest at which the previous release serves
 declare -A SERVER=([old]=$OLD_RAFTKVD [new]=$RAFTKVD)
 declare -A CLI=([old]=$OLD_RELEASE/raftkv [new]=$RK_BUILD/raftkv)
 

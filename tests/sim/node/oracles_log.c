@@ -176,13 +176,11 @@ void oracle_log_check(struct world *world)
     do {
         page_check(&it, leader, cursor);
     } while (*cursor != '\0');
-    if (it.root->feature_level >= 15) { /* an absent member may have kept it lower */
-        if (!it.has_present_leader) {
-            world_fail("O30", "the present leader is not listed");
-        }
-        entries_check(&it);
-        service_check(&it);
+    if (!it.has_present_leader) {
+        world_fail("O30", "the present leader is not listed");
     }
+    entries_check(&it);
+    service_check(&it);
     free(it.is_listed);
     root_release(leader->board, GATEWAY_SLOTS_PER_LOOP);
 }

@@ -192,19 +192,19 @@ END_TEST
 
 START_TEST(feature_level_below_the_lowest_must_be_removed)
 {
-    static const char advice[] = "needs at least 14; remove this setting";
+    static const char advice[] = "needs at least 15; remove this setting";
     static const char file[] = "feature-level-max = 1\n";
 
-    ck_assert_msg(load("--feature-level-max=14") == RK_OK, "%s", message);
-    ck_assert_uint_eq(options.feature_level_max, 14);
+    ck_assert_msg(load("--feature-level-max=15") == RK_OK, "%s", message);
+    ck_assert_uint_eq(options.feature_level_max, 15);
     ck_assert_int_eq(load("--feature-level-max=99"), RK_INVALID);
-    ck_assert_says("allowed: 14 to");
+    ck_assert_says("allowed: 15 to");
 
-    ck_assert_int_eq(load("--feature-level-max=13"), RK_INVALID);
+    ck_assert_int_eq(load("--feature-level-max=14"), RK_INVALID);
     ck_assert_says(advice);
     ck_assert_int_eq(apply(file, strlen(file)), RK_INVALID);
     ck_assert_says(advice);
-    ck_assert_int_eq(setenv("RAFTKV_FEATURE_LEVEL_MAX", "13", 1), 0);
+    ck_assert_int_eq(setenv("RAFTKV_FEATURE_LEVEL_MAX", "14", 1), 0);
     ck_assert_int_eq(load(NULL), RK_INVALID);
     ck_assert_says(advice);
     ck_assert_int_eq(unsetenv("RAFTKV_FEATURE_LEVEL_MAX"), 0);

@@ -123,7 +123,7 @@ START_TEST(every_delete_of_a_queued_lock_starts_its_delay)
 
 START_TEST(other_locks_are_deleted_as_in_consul)
 {
-    level_set(_i == 0 ? RK_FEATURE_LEVEL_MAX - 1 : RK_FEATURE_LEVEL_MAX);
+    level_set(_i == 0 ? 14 : RK_FEATURE_LEVEL_MAX);
     join(1);
     if (_i == 1) { /* the protection ends with the lock */
         ck_assert(txn(SM_KV_UNLOCK, SM_KV_LOCK));

@@ -1,5 +1,4 @@
 /* The token of an invitation can delete itself, but only until a machine has accepted it. */
-#include "base/feature_levels.h"
 #include "support/run.h"
 #include "unit/api/acl/secured_api.h"
 
@@ -80,14 +79,6 @@ START_TEST(other_tokens_cannot_delete_themselves)
 }
 END_TEST
 
-START_TEST(deletion_needs_the_feature_level_that_checks_its_index)
-{
-    harness_set_level(RK_FEATURE_LEVEL_MIN);
-    secured_expect(invited.text, "DELETE acl/invitation", "", 500, "feature level");
-    secured_expect(invited.text, "GET acl/token/self", "", 200, "");
-}
-END_TEST
-
 TEST_SUITE(secured_invitation)
 {
     tcase_add_checked_fixture(tcase, secured_open, secured_close);
@@ -98,5 +89,4 @@ TEST_SUITE(secured_invitation)
     tcase_add_loop_test(tcase, deletion_loses_against_an_earlier_entry_that_uses_the_token, 0, 2);
     tcase_add_test(tcase, acceptance_does_not_bring_back_a_discarded_token);
     tcase_add_test(tcase, other_tokens_cannot_delete_themselves);
-    tcase_add_test(tcase, deletion_needs_the_feature_level_that_checks_its_index);
 }

@@ -314,21 +314,6 @@ START_TEST(bad_parameter_is_named)
 }
 END_TEST
 
-START_TEST(message_is_not_dropped_silently_before_the_upgrade)
-{
-    const struct http_field message = {"X-Raftkv-Message", "why"};
-
-    harness_close();
-    harness_open();
-    harness_set_level(14);
-    harness.headers = &message;
-    harness.headers_count = 1;
-    expect("PUT", "/v1/secret-prefix/vault/", "", 200, "true");
-    ck_assert_ptr_nonnull(strstr(header("X-Raftkv-Warning"), "until all members are upgraded"));
-    ck_assert(get_has("/v1/log?kind=secret", "{\"secret\":null},\"Events\":[]"));
-}
-END_TEST
-
 TEST_SUITE(api_log)
 {
     tcase_add_checked_fixture(tcase, log_open, harness_close);
@@ -342,5 +327,4 @@ TEST_SUITE(api_log)
     tcase_add_test(tcase, snapshot_keeps_the_journal);
     tcase_add_test(tcase, command_has_a_fixed_encoding);
     tcase_add_loop_test(tcase, bad_parameter_is_named, 0, (int)(sizeof(bad) / sizeof(bad[0])));
-    tcase_add_test(tcase, message_is_not_dropped_silently_before_the_upgrade);
 }

@@ -61,7 +61,7 @@ START_TEST(status_node_is_this_nodes_view)
            "\"commit_index\":41,\"last_applied\":40,\"last_index\":43,\"durable_index\":42,"
            "\"ready\":true,\"not_ready_reason\":\"\",\"alive\":true,\"not_alive_reason\":\"\","
            "\"disk_nearly_full\":true,\"state_size\":5,\"max_state_size\":6,"
-           "\"max_state_size_member\":\"node2\",\"differs_at\":0,\"feature_level\":15,"
+           "\"max_state_size_member\":\"node2\",\"differs_at\":0,\"feature_level\":16,"
            "\"feature_level_max\":0,\"client_addresses\":[\"127.0.0.1:8500\"]}");
 }
 END_TEST

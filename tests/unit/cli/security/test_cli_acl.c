@@ -274,8 +274,6 @@ START_TEST(restore_says_what_the_previous_release_cannot_do)
     char path[] = "backup-XXXXXX";
 
     small_backup_write(mkstemp(path));
-    ck_assert_int_eq(RUN("snapshot", "restore", path, "--yes", "--keep-services"), CLI_REFUSED);
-    ck_assert_contains(err_text, "needs feature level 15");
     ck_assert_int_eq(RUN("snapshot", "restore", path, "--yes"), CLI_DONE);
     ck_assert_contains(err_text, "it has replaced the instances");
     ck_assert_ptr_null(strstr(err_text, "tokens"));
