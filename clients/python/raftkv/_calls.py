@@ -7,7 +7,7 @@ import os
 import re
 import socket
 from collections.abc import AsyncIterator, Callable, Iterable, Mapping, Sequence
-from typing import Any, ParamSpec
+from typing import Any
 
 from . import _process
 from ._callback import Callback
@@ -17,7 +17,6 @@ from ._local import Local
 from ._session import Options
 from ._types import Error, Health, Settings, Traffic, check_type
 
-Arguments = ParamSpec("Arguments")
 TTL_S = 15
 DAY_S = 86400
 _loop: contextvars.ContextVar[asyncio.AbstractEventLoop | None] = contextvars.ContextVar("loop", default=None)
@@ -143,9 +142,9 @@ def start(app: str, *, port: int = 0, apply: Callable[[Settings], object] | None
     return instance
 
 
-def asynchronous(function: Callable[Arguments, Instance]) \
+def asynchronous[**Arguments](function: Callable[Arguments, Instance]) \
         -> Callable[Arguments, contextlib.AbstractAsyncContextManager[Instance]]:
-    def discard(opening: "asyncio.Future[Instance]") -> None:
+    def discard(opening: asyncio.Future[Instance]) -> None:
         if not opening.cancelled() and not opening.exception():
             opening.result().close()
 

@@ -14,7 +14,7 @@ import time
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from datetime import datetime
-from typing import Any, NamedTuple, TypeVar
+from typing import Any, NamedTuple
 from urllib.parse import urlsplit
 
 from ._fork import halt_outside, private_sockets
@@ -28,7 +28,6 @@ PATHS = ("ca", "cert", "key", "token_file", "login_file")  # fields of Cluster
 FAILURES = (Error, OSError, ValueError, http.client.HTTPException)
 IMPLIED_HTTPS = ("with a token, an address without a scheme means HTTPS: set RAFTKV_CA to the cluster's "
                  "ca.pem, or write http://HOST:8500 to send the token unencrypted")
-T = TypeVar("T")
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -93,7 +92,7 @@ def check_secret(text: str, source: str) -> str:
     return text.strip()
 
 
-def inheritable(read: Callable[..., T]) -> Callable[..., T]:
+def inheritable[T](read: Callable[..., T]) -> Callable[..., T]:
     """A forked child that cannot read the files, as after a change of user, gets its parent's result."""
     results: dict[object, tuple[int, T]] = {}  # the first process that read them, and the last result
 

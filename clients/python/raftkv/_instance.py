@@ -107,7 +107,7 @@ class Instance:
         """
         self._close("")
 
-    def __enter__(self) -> "Instance":
+    def __enter__(self) -> Instance:
         return self
 
     def __exit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
@@ -266,7 +266,7 @@ class Instance:
         """The interpreter is exiting with an unknown status, and the program has not closed the instance."""
         if self._pid != os.getpid():
             return
-        has_failed = hasattr(sys, "last_value") and not isinstance(sys.last_value, KeyboardInterrupt)
+        has_failed = hasattr(sys, "last_exc") and not isinstance(sys.last_exc, KeyboardInterrupt)
         if self._is_closed or not self._role.registers or (_process.ends_on_request() and not has_failed):
             self.close()
         elif isinstance(self._source, Link):

@@ -16,7 +16,7 @@ from ._types import Error
 if TYPE_CHECKING:
     from ._instance import Instance
 
-instances: list["Instance"] = []  # those that have not been closed
+instances: list[Instance] = []  # those that have not been closed
 has_middleware = False
 gunicorn_master = 0  # set by the hooks
 _forking: set[int] = set()  # the threads in which before_fork() has blocked SIGTERM
@@ -103,7 +103,7 @@ class Termination:
             terminate(stopping)
 
 
-def terminate(stopping: list["Instance"]) -> None:
+def terminate(stopping: list[Instance]) -> None:
     try:
         for instance in stopping:
             instance.close()
@@ -171,7 +171,7 @@ def after_fork() -> None:
 
 def ends_on_request() -> bool:
     """Whether somebody asked for this exit. gunicorn and uWSGI decide when their workers end."""
-    was_interrupted = isinstance(getattr(sys, "last_value", None), KeyboardInterrupt)
+    was_interrupted = isinstance(getattr(sys, "last_exc", None), KeyboardInterrupt)
     return was_interrupted or _stop_request.is_recent() or bool(uwsgi()) or is_gunicorn()
 
 

@@ -10,8 +10,8 @@ class FrozenDict(dict[str, Any]):
     def _refuse(self, *arguments: object, **keywords: object) -> NoReturn:
         raise TypeError("settings do not support assignment or deletion; use a copy from raftkv.thaw()")
 
-    __setitem__ = __delitem__ = __ior__ = _refuse  # type: ignore[assignment]
-    clear = pop = popitem = setdefault = update = _refuse  # type: ignore[assignment]
+    __setitem__ = __delitem__ = __ior__ = _refuse
+    clear = pop = popitem = setdefault = update = _refuse
 
     def __copy__(self) -> dict[str, Any]:
         return dict(self)

@@ -59,10 +59,10 @@ class Traffic(NamedTuple):
     declined: int = 0
     active: int = 0
 
-    def plus(self, other: "Traffic") -> "Traffic":
+    def plus(self, other: Traffic) -> Traffic:
         return Traffic._make(mine + theirs for mine, theirs in zip(self, other))
 
-    def since(self, earlier: "Traffic") -> "Traffic":
+    def since(self, earlier: Traffic) -> Traffic:
         return Traffic._make(now - then for now, then in zip(self, earlier._replace(active=0)))
 
 
