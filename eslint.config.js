@@ -8,5 +8,6 @@ module.exports = [
   js.configs.recommended,
   { rules: { eqeqeq: 'error', 'no-var': 'error', 'prefer-const': 'error', curly: 'error' } },
   { ignores: PAGES, languageOptions: { sourceType: 'commonjs', globals: globals.node } },
-  { files: PAGES, languageOptions: { globals: globals.browser } },
+  // Browsers run these files as they are, and users update them late. src/ui/tsconfig.json names the same edition.
+  { files: PAGES, languageOptions: { ecmaVersion: 2024, globals: globals.browser } },
 ];

@@ -10,7 +10,7 @@ export const MANAGEMENT_ID = '00000000-0000-0000-0000-000000000001';
 export const READ_ONLY_ID = '00000000-0000-0000-0000-000000000102';
 export const ANONYMOUS_ID = '00000000-0000-0000-0000-000000000002';
 
-/** @typedef {keyof KINDS} Kind */
+/** @typedef {keyof typeof KINDS} Kind */
 /** @typedef {{element: HTMLElement, read: () => object}} Field `read` returns the field's part of the request body */
 
 /** @param {AclItem} item */

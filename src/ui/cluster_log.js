@@ -79,7 +79,8 @@ export class ClusterLog {
     const wanted = this.pagesCount * PAGE_SIZE;
     /** @type {LogEvent[]} */
     const events = [];
-    let [next, complete] = ['', {}];
+    let next = '';
+    let complete;
     do {
       const response = await read(`log?limit=${Math.min(wanted - events.length, 10 * PAGE_SIZE)}&start-after=${next}${query && `&${query}`}`);
       const page = await response.json();

@@ -35,8 +35,10 @@ def test_settings_are_ordinary_but_cannot_be_changed(world: World) -> None:
         same((it, json.loads(json.dumps(it))), (settings, document))
     same(raftkv.thaw(settings), document)
     copy.deepcopy(settings)["handlers"]["h"].clear()
-    for method, *arguments in [("pop", "h"), ("clear",), ("popitem",), ("update", {}), ("setdefault", 1),
-                               ("__delitem__", "h"), ("__ior__", {}), ("__setitem__", 1, 1)]:
+    calls: list[tuple[object, ...]] = [
+        ("pop", "h"), ("clear",), ("popitem",), ("update", {}), ("setdefault", 1), ("__delitem__", "h"),
+        ("__ior__", {}), ("__setitem__", 1, 1)]
+    for method, *arguments in calls:
         raises(TypeError, "thaw", getattr(settings["handlers"], str(method)), *arguments)
     same(raftkv.thaw(settings), document)
 

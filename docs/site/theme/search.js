@@ -1,5 +1,4 @@
 // Searches the sections of the manual, which hooks.py writes to sections.js.
-/* eslint-env browser */
 /* global lunr, SECTIONS */
 'use strict';
 
