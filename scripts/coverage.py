@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """coverage.py BUILD BRANCHES_MIN [--missing] -- lines and branches of src/raft that the runs in BUILD
 took, by gcov. Fails when fewer than BRANCHES_MIN branches of a thousand were taken.
 

@@ -7,6 +7,9 @@ source=$(cd "$1" && pwd)
 
 mkdir -p "$2"
 cd "$2"
+# Tests that run at the same time share the directory.
+exec 9<.
+flock 9
 cmp -s "$source/package-lock.json" node_modules/.installed && exit 0
 cp -f "$source/package.json" "$source/package-lock.json" .
 npm ci --ignore-scripts --no-audit --no-fund --no-update-notifier </dev/null

@@ -4,11 +4,11 @@ import subprocess
 import unittest
 
 import consul
-from patroni.dcs.consul import Consul as PatroniConsul
 
 from asker import NODES, ROOT, Token, done, rules
 from harness.cases import cases_in, run_cases
 from harness.waiting import wait_for
+from patroni_store import PatroniStore
 
 HOST, PORT = NODES[1].split(":")
 done(None, "PUT", "acl/bootstrap", {"BootstrapSecret": ROOT})
@@ -16,10 +16,9 @@ wait_for("the catalog", lambda: len(done(ROOT, "GET", "health/service/consul?pas
 APP = Token(rules("key_prefix app/ write", "session_prefix  write", "service web write", "node_prefix  read"))
 
 
-def test_python3_consul():
+def test_py_consul():
     client = consul.Consul(HOST, int(PORT), token=APP, scheme="https", verify=os.environ["CA"])
     assert client.kv.put("app/py", "0")
-    client.http.session.headers["X-Consul-Token"] = str(APP)  # its calls for sessions send none
     session = client.session.create(ttl=60)
     assert client.kv.put("app/py", "1", acquire=session) and client.kv.get("app/py")[1]["Session"] == session
     assert client.session.renew(session) and client.session.destroy(session)
@@ -37,19 +36,20 @@ def test_npm_consul():
 def test_patroni_with_the_policy_of_its_manual():
     token = Token(rules("service_prefix batman write", "key_prefix service/batman write",
                         "session_prefix  write"))
-    first, second = (PatroniConsul({"url": f"https://{NODES[1]}", "cacert": os.environ["CA"], "verify": True,
-                                    "token": token, "scope": "batman", "name": name, "ttl": 120,
-                                    "retry_timeout": 10, "register_service": True})
-                     for name in ("pg1", "pg2"))
-    first.get_cluster()
-    assert first.initialize(sysid="1") and first.attempt_to_acquire_leader()
-    assert first.touch_member({"role": "master", "state": "running", "api_url": f"http://{NODES[0]}/patroni",
-                               "conn_url": f"postgres://{NODES[0]}/postgres"})
-    assert second.get_cluster().leader.name == "pg1" and not second.attempt_to_acquire_leader()
-    assert len(done(ROOT, "GET", "catalog/service/batman")) == 1
-    first.get_cluster()
-    assert first.delete_leader() and second.attempt_to_acquire_leader()
-    assert first.delete_cluster()
+    settings = {"url": f"https://{NODES[1]}", "cacert": os.environ["CA"], "verify": True, "token": token,
+                "scope": "batman", "ttl": 120, "retry_timeout": 10, "register_service": True}
+    with PatroniStore(settings | {"name": "pg1"}) as first, \
+            PatroniStore(settings | {"name": "pg2"}) as second:
+        first.get_cluster()
+        assert first.initialize(sysid="1") and first.attempt_to_acquire_leader()
+        assert first.touch_member({"role": "master", "state": "running",
+                                   "api_url": f"http://{NODES[0]}/patroni",
+                                   "conn_url": f"postgres://{NODES[0]}/postgres"})
+        assert second.get_cluster() == "pg1" and not second.attempt_to_acquire_leader()
+        assert len(done(ROOT, "GET", "catalog/service/batman")) == 1
+        first.get_cluster()
+        assert first.delete_leader() and second.attempt_to_acquire_leader()
+        assert first.delete_cluster()
 
 
 run_cases(cases_in(globals()))

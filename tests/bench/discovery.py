@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Service discovery on three nodes, beside etcd's leases and unbound; prints a Markdown table.
 
 Each part has servers of its own, on loopback. A wrong answer or a wrong expiry fails its part, the others

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """patches.py BUILD_DIRECTORY -- the cost of concurrent requests for one large YAML file, on one HTTP thread.
 
 Exits with status 1 if a request fails or an aim is missed."""
@@ -25,8 +25,9 @@ def probe(node, is_over, slowest_ms):
 
 def measure(node, title, clients, request, misses):
     """Prints a row, and returns the CPU time of a request."""
-    is_over, slowest_ms = multiprocessing.Event(), multiprocessing.Value("d")
-    prober = multiprocessing.get_context("fork").Process(target=probe, args=(node, is_over, slowest_ms))
+    context = multiprocessing.get_context("fork")
+    is_over, slowest_ms = context.Event(), context.Value("d")
+    prober = context.Process(target=probe, args=(node, is_over, slowest_ms))
     prober.start()
     index, before = node.json("/v1/status/node")["last_index"], cpu_s([node])
     with ThreadPoolExecutor(clients) as pool:

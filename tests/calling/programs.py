@@ -20,11 +20,11 @@ def run(folder, *words):
 
 
 def python(folder):
-    return ["/usr/bin/python3", save(folder / "service.py")]
+    return ["python3", save(folder / "service.py")]
 
 
 def node(folder):
-    run(folder, HERE / "../clients/install.sh", folder)
+    run(folder, HERE / "../../scripts/npm-install.sh", HERE / "../clients", folder)
     return ["node", save(folder / "service.mjs")]
 
 
@@ -40,7 +40,7 @@ def spring(folder):
     save(folder / "application.yml")
     save(folder / "Service.java", "package guide;\n" + imports)
     shutil.copyfile(HERE / "pom.xml", folder / "pom.xml")
-    run(folder, "mvn", "-q", "-B", "dependency:copy-dependencies", "-DoutputDirectory=lib")
+    run(folder, "mvn", "-q", "-B", "validate", "dependency:copy-dependencies", "-DoutputDirectory=lib")
     run(folder, "javac", "-cp", "lib/*", "-d", ".", "Service.java")
     return ["java", "-XX:TieredStopAtLevel=1", "-cp", f"{folder}:{folder}/lib/*", "guide.Service"]
 

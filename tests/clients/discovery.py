@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """discovery.py BUILD_DIR [WORD...] -- stock programs register and find services at three real nodes.
 
 Runs each function `test_*` of with_*.py, or those with one of the words in their name. A test has services of
@@ -22,11 +22,9 @@ def tests_choose(words):
 
 
 def npm_install(build):
-    """Sets NODE_PATH if the npm package can be installed. Otherwise install.sh prints the reason."""
-    into = f"{build}/tests/clients/npm"
-    os.environ.pop("NODE_PATH", None)
-    if subprocess.run([f"{with_libraries.HERE}/install.sh", into], check=False).returncode == 0:
-        os.environ["NODE_PATH"] = f"{into}/node_modules"
+    into, here = f"{build}/tests/clients/npm", with_libraries.HERE
+    subprocess.run([f"{here}/../../scripts/npm-install.sh", here, into], check=True)
+    os.environ["NODE_PATH"] = f"{into}/node_modules"
 
 
 def main():

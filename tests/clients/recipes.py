@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""recipes.py PORT HOST:PORT... -- what people do with Debian's python3-consul, all of it at once and until
+"""recipes.py PORT HOST:PORT... -- what people do with py-consul, all of it at once and until
 killed: the lock, the leader as Patroni elects it, the semaphore, and the watching of configuration. The client
 is as it comes; only what everybody writes around it is here: another node after an error, and what the
 recipe says. The referee at PORT judges. A few keys are written here too, `recipes.py PORT CHANGES HOST:PORT...`

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""smoke.py HOST:PORT -- each call of Debian's python3-consul that is about keys, sessions and the cluster,
+"""smoke.py HOST:PORT -- each call of the module consul that is about keys, sessions and the cluster,
 as its own documentation and tests use it. Prints "ok - WHAT" for each; the first that is wrong ends it."""
 import sys
 import time
@@ -165,7 +165,7 @@ def the_catalog_and_health_of_the_nodes(c):
 
 @fact
 def acl_is_disabled(c):
-    if hasattr(c.acl, "token"):  # py-consul, which Debian 13 ships, has dropped the legacy ACL API
+    if hasattr(c.acl, "token"):  # only the client of Debian 12's Patroni has the legacy ACL API
         calls = (c.acl.token.list, lambda: c.acl.token.read("x"), c.acl.token.create, lambda: c.acl.token.delete("x"))
     else:
         calls = (c.acl.list, lambda: c.acl.info("x"), lambda: c.acl.create("x"), lambda: c.acl.destroy("x"))

@@ -1,13 +1,12 @@
-"""python3-consul, npm consul and Patroni. Each step goes to another node, as behind a load balancer."""
+"""py-consul, npm consul and Patroni. Each step goes to another node, as behind a load balancer."""
 import concurrent.futures
 import os
 import subprocess
-import unittest
 
 import consul
-from patroni.dcs.consul import Consul as PatroniConsul
 
 from instances import WebServer, becomes, records
+from patroni_store import PatroniStore
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 
@@ -74,8 +73,6 @@ def test_python_loses_its_lock_with_its_health(cluster):
 
 
 def npm_recipe(cluster, recipe):
-    if "NODE_PATH" not in os.environ:
-        raise unittest.SkipTest("the npm package cannot be installed")
     ports = [str(cluster.address(place)[1]) for place in range(3)]
     subprocess.run(["node", f"{HERE}/services.js", recipe, *ports], check=True, timeout=120)
 
@@ -88,21 +85,20 @@ def test_npm_watches_an_instance_with_an_http_check(cluster):
     npm_recipe(cluster, "watch")
 
 
-class PatroniMember:
-    """Patroni's own class for Consul. `server` stands in for its REST API and for PostgreSQL."""
+class PatroniMember(PatroniStore):
+    """`server` stands in for Patroni's REST API and for PostgreSQL."""
 
     def __init__(self, url, server):
+        super().__init__({"url": url, "scope": "batman", "name": server.name, "ttl": 120, "retry_timeout": 10,
+                          "register_service": True, "service_check_interval": "1s"})
         self.server = server
-        self.store = PatroniConsul({"url": url, "scope": "batman", "name": server.name, "ttl": 120,
-                                    "retry_timeout": 10, "register_service": True,
-                                    "service_check_interval": "1s"})
 
     def announce(self, role, state="running"):
         """Performs one iteration of Patroni's main loop."""
         self.server.healthy_path = f"/{role}"
-        self.store.get_cluster()
-        assert self.store.touch_member({"role": role, "state": state, "api_url": f"{self.server.url}/patroni",
-                                        "conn_url": f"postgres://127.0.0.1:{self.server.port}/postgres"})
+        self.get_cluster()
+        assert self.touch_member({"role": role, "state": state, "api_url": f"{self.server.url}/patroni",
+                                  "conn_url": f"postgres://127.0.0.1:{self.server.port}/postgres"})
 
 
 def test_patroni_moves_the_name_of_the_primary_in_a_switchover(cluster):
@@ -111,8 +107,8 @@ def test_patroni_moves_the_name_of_the_primary_in_a_switchover(cluster):
                  for record in records("dig", cluster.dns_ports[2], f"{role}.batman.service.consul", "SRV")]
                 for role in ("primary", "replica")]
 
-    with WebServer("pg1") as one, WebServer("pg2") as two:
-        first, second = PatroniMember(cluster.url(0), one), PatroniMember(cluster.url(1), two)
+    with WebServer("pg1") as one, WebServer("pg2") as two, \
+            PatroniMember(cluster.url(0), one) as first, PatroniMember(cluster.url(1), two) as second:
         first.announce("master")
         second.announce("replica")
         becomes(ports_by_role, [[one.port], [two.port]])

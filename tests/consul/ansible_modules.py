@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The Consul modules of Ansible's community.general create, update and delete objects. Needs root."""
 import collections
 import re

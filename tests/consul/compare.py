@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Sends the requests of each case to a new RaftKV node, and compares its responses with Consul's.
 
 Consul's responses come from the recordings in expected/, or with --live from a real Consul. The programs are

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The real `consul` command works with a follower of a cluster that enforces ACLs. Needs root."""
 import pathlib
 

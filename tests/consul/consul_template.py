@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """consul-template renders keys and the catalog. Needs root.
 
 The test uses the consul-template library that is built into Vault Agent.

@@ -14,7 +14,7 @@ job "web" {
       consul {}
       config {
         command = "/usr/bin/timeout"
-        args    = ["600", "/usr/bin/python3", "-m", "http.server", "-d", "local", "${NOMAD_PORT_http}"]
+        args    = ["600", "python3", "-m", "http.server", "-d", "local", "${NOMAD_PORT_http}"]
       }
       service {
         name = "web"

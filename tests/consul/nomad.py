@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Two Nomad agents run a job with services, health checks and a template, while RaftKV nodes fail.
 
 With ACLs, the job's services and template log in with workload identities. Needs root. Nomad runs as the user

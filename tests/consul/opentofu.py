@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """OpenTofu keeps its state in RaftKV, and manages RaftKV with terraform-provider-consul. Needs root."""
 import os
 import re

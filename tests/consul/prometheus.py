@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Prometheus discovers its targets with consul_sd_configs, and scrapes a node. Needs root."""
 import pathlib
 import unittest

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Traefik builds its routes from the catalog and from keys. Needs root."""
 from harness.processes import HOST
 from instances import WebServer

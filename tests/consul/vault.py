@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Two Vault servers keep their data, lock and service registration in RaftKV, while RaftKV nodes fail.
 
 The migration scenarios move a Vault's storage from a real Consul to RaftKV. Needs root."""

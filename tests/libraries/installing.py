@@ -1,9 +1,7 @@
 """Both libraries install as their READMEs say, without a network."""
 import os
 import shutil
-import subprocess
 import sys
-import unittest
 from pathlib import Path
 
 from harness.cases import check
@@ -23,13 +21,10 @@ def make_repository() -> Path:
 
 
 def test_python_installs_from_a_checkout_and_from_git(world: World) -> None:
-    builder = "/usr/bin/python3"  # for which bootstrap.sh installs these
-    if subprocess.run([builder, "-c", "import setuptools, wheel, pip"], capture_output=True).returncode != 0:
-        raise unittest.SkipTest("needs pip, setuptools and wheel")
     source = make_repository()
     for target, origin in ("a", f"{source}/clients/python"), \
                           ("b", f"git+file://{source}#subdirectory=clients/python"):
-        run(builder, "-m", "pip", "install", "--no-index", "--no-build-isolation", "--no-cache-dir",
+        run(sys.executable, "-m", "pip", "install", "--no-index", "--no-build-isolation", "--no-cache-dir",
             "--target", target, origin)
         run(sys.executable, "-ES", "-c", "import raftkv.gunicorn; raftkv.start", cwd=target)
         check(Path(target, "raftkv/py.typed").exists(), "the package has no types")

@@ -2,9 +2,7 @@
 import os
 import random
 import signal
-import subprocess
 import sys
-import unittest
 
 from harness.cases import check, same
 from harness.waiting import DEADLINE_FACTOR
@@ -15,21 +13,13 @@ TERMINATIONS = ["terminate_process", "terminate_fork", "terminate_from_thread", 
 OTHERS = ["command", "preexec", "fork_while_blocked", "pool", "executor"]
 
 
-def python_with_gevent() -> str:
-    for python in sys.executable, "/usr/bin/python3":
-        if os.path.exists(python):
-            if not subprocess.run([python, "-c", "import gevent"], capture_output=True).returncode:
-                return python
-    raise unittest.SkipTest("needs gevent")
-
-
 class Subject(Program):
     def __init__(self, world: World, threads: str = "native") -> None:
-        python = sys.executable if threads == "native" else python_with_gevent()
         world.start()
         super().__init__(world, "shop")
-        # Python 3.12 warns about every fork in a process that has threads.
-        self.command = python, "-BuWignore::DeprecationWarning", HERE / "transparency_program.py", threads
+        # Python warns about every fork in a process that has threads.
+        self.command = (sys.executable, "-BuWignore::DeprecationWarning", HERE / "transparency_program.py",
+                        threads)
 
     def outcome(self, *words: str) -> tuple[int, str]:
         self.spawn(*self.command, *words)

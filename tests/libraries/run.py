@@ -3,7 +3,6 @@
 import concurrent.futures
 import functools
 import os
-import shutil
 import sys
 import tempfile
 
@@ -39,8 +38,7 @@ def main() -> None:
     with tempfile.TemporaryDirectory() as programs, concurrent.futures.ProcessPoolExecutor(JOBS) as pool:
         os.environ.update(PATH=f"{programs}:{os.path.abspath(build)}:{os.environ['PATH']}", no_proxy="*",
                           GOFLAGS="-buildvcs=false", GOPROXY="off", GOTOOLCHAIN="local")
-        if shutil.which("go"):
-            run("go", "build", "-race", "-o", f"{programs}/go-driver", cwd=HERE / "go")
+        run("go", "build", "-race", "-o", f"{programs}/go-driver", cwd=HERE / "go")
         run_cases([functools.wraps(case)(functools.partial(pool.submit(run_alone, case).result))
                    for case in cases])
 

@@ -7,7 +7,6 @@ import shutil
 import signal
 import subprocess
 import tempfile
-import unittest
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
@@ -29,8 +28,7 @@ def run(*words: str | Path, **options: Any) -> str:
 
 
 def need(program: str) -> None:
-    if not shutil.which(program):
-        raise unittest.SkipTest(f"needs {program}")
+    check(shutil.which(program), f"{program} is not installed: run scripts/bootstrap.sh libraries")
 
 
 class World:

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """check.py BUILD_DIRECTORY [WORD] -- tests openapi.yaml. With WORD, runs only the tests that it names."""
 import collections
 import json
@@ -8,7 +8,6 @@ import shutil
 import subprocess
 import sys
 import tempfile
-import unittest
 from pathlib import Path
 from unittest import mock
 
@@ -38,14 +37,12 @@ SMALL_INTEGERS = set("""
 def run(directory, *command, **variables):
     result = subprocess.run(command, cwd=directory, env=os.environ | OFFLINE | variables, text=True,
                             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
-    if result.returncode == 77:
-        raise unittest.SkipTest(result.stdout.strip())
     check(result.returncode == 0, f"{command[0]} exited with status {result.returncode}:\n{result.stdout}")
 
 
 def install_tools(build):
     directory = build / "tests/openapi/npm"
-    run(build, HERE / "install.sh", directory)
+    run(build, HERE / "../../scripts/npm-install.sh", HERE, directory)
     return directory
 
 

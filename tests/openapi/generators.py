@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """generators.py BUILD_DIRECTORY [WORD] -- generates clients, and runs the programs in generators/.
 
 Each program takes a node's URL, and does the same everyday work. It writes app/db.json and a neighbor, reads
@@ -18,7 +18,7 @@ MAVEN = ["mvn", "--quiet", "--batch-mode"]
 # docs/guides/generating-a-client.md names these versions.
 OPENAPI_GENERATOR = "org.openapitools:openapi-generator-cli:7.27.0"
 OAPI_CODEGEN = "github.com/oapi-codegen/oapi-codegen/v2/cmd/oapi-codegen@v2.9.0"
-OAPI_RUNTIME = "github.com/oapi-codegen/runtime@v1.10.1"
+OAPI_RUNTIME = "github.com/oapi-codegen/runtime@v1.11.1"
 NPM_INSTALL = ["npm", "install", "--prefix", ".", "--ignore-scripts", "--no-audit", "@types/node@26.6.13"]
 TSC = ["node_modules/.bin/tsc", "--strict", "--target", "es2022", "--module", "node16", "--types", "node"]
 

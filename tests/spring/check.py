@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Compares what Spring Boot binds from random files with what it binds from their app, in every format.
 
 The values, the order of maps and the active profiles must be equal. A warning excuses no difference.
@@ -25,7 +25,7 @@ Bind = Callable[[dict[str, str], dict[str, str]], dict[str, Any]]
 def start_judge(work: Path) -> subprocess.Popen[str]:
     if not (shutil.which("mvn") and shutil.which("java")):
         sys.exit("check-spring needs Maven and a JDK, version 25 or later")
-    subprocess.run(["mvn", "-q", "-B", "-f", HERE / "pom.xml", "dependency:build-classpath",
+    subprocess.run(["mvn", "-q", "-B", "-f", HERE / "pom.xml", "validate", "dependency:build-classpath",
                     f"-Dmdep.outputFile={work}/classpath"], check=True)
     for name, text in IMPORTED.items():
         (work / name).parent.mkdir(parents=True, exist_ok=True)

@@ -24,13 +24,13 @@ def run_trial(shop: Shop, name: str, program: Program) -> None:
 
 
 def test_python(shop: Shop) -> None:
-    check(shutil.which("gunicorn"), "install gunicorn and python3-prometheus-client")
+    check(shutil.which("gunicorn"), "gunicorn is not installed: run scripts/bootstrap.sh")
     run_trial(shop, "python", gunicorn)
 
 
 def test_spring(shop: Shop) -> None:
     check(shutil.which("mvn") and shutil.which("javac"), "install Maven and a JDK, version 25 or later")
-    subprocess.run(["mvn", "-q", "-B", "-f", HERE / "pom.xml", "dependency:build-classpath",
+    subprocess.run(["mvn", "-q", "-B", "-f", HERE / "pom.xml", "validate", "dependency:build-classpath",
                     f"-Dmdep.outputFile={Path.cwd()}/classpath"], check=True)
     classpath = "classes:" + Path("classpath").read_text()
     subprocess.run(["javac", "-cp", classpath, "-d", "classes", str(HERE / "Shop.java")], check=True)

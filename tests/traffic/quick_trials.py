@@ -1,11 +1,8 @@
 """The cases of traffic_reveals_bad_changes.sh. Usage: quick_trials.py RAFTKVD [CASE...]"""
 import http.server
-import shutil
 import socket
 import sys
 import threading
-import unittest
-from importlib.util import find_spec
 from pathlib import Path
 
 from harness.cases import check, same
@@ -16,17 +13,11 @@ from running_shop import Shop, cli, expect, expect_text, text
 from trial import GOOD, gunicorn, under_traffic
 
 
-def require_gunicorn() -> None:
-    if not (shutil.which("gunicorn") and find_spec("prometheus_client")):
-        raise unittest.SkipTest("needs gunicorn and python3-prometheus-client")
-
-
 def expect_status(phrase: str) -> None:
     wait_for(f"{phrase} in the status", lambda: phrase in cli("app", "status", "shop/prod"))
 
 
 def test_errors_behind_a_passing_check_stop_at_one_copy(shop: Shop) -> None:
-    require_gunicorn()
     with under_traffic(shop, gunicorn, 3) as trial:
         trial.expect_stopped("errors", error_rate=0.6)
         trial.expect_passed("good")
@@ -35,7 +26,6 @@ def test_errors_behind_a_passing_check_stop_at_one_copy(shop: Shop) -> None:
 
 
 def test_refusals_fail_the_only_copy(shop: Shop) -> None:
-    require_gunicorn()
     with under_traffic(shop, gunicorn, 1) as trial:
         trial.expect_passed("good")  # its requests are the baseline
         trial.expect_stopped("declined", refusal_rate=1)
@@ -43,7 +33,6 @@ def test_refusals_fail_the_only_copy(shop: Shop) -> None:
 
 
 def test_counters_per_worker_approve_nothing(shop: Shop) -> None:
-    require_gunicorn()
     with under_traffic(shop, gunicorn, 2, per_worker=1) as trial:
         expect_text("log", "each worker process seems to have its own", 2)
         shop.put("next", **GOOD, per_worker=1)

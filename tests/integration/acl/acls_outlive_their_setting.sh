@@ -5,12 +5,10 @@
 . "$(dirname "$0")/../lib.sh"
 
 ROOT=5ec2e75e-0000-4000-8000-000000000000
-PYTHON=/usr/bin/python3
-$PYTHON -c 'import dns.query' 2>/dev/null || skip "python3-dnspython is not there"
 
 # shellcheck disable=SC2317 # wait_for calls it
 dns_says() {
-    [[ $($PYTHON "$HERE/../dns/naming.py" "$DNS" consul.service.consul A) == "$1"* ]]
+    [[ $(python3 "$HERE/../dns/naming.py" "$DNS" consul.service.consul A) == "$1"* ]]
 }
 
 # shellcheck disable=SC2317 # wait_for calls it

@@ -6,12 +6,10 @@
 
 ROOT=5ec2e75e-0000-4000-8000-000000000000
 NAMES=5ec2e75e-0000-4000-8000-000000000001
-PYTHON=/usr/bin/python3
-$PYTHON -c 'import dns.query' 2>/dev/null || skip "python3-dnspython is not there"
 
 # resolves NODE NAME
 resolves() {
-    [[ $($PYTHON "$HERE/../dns/naming.py" $((DNS + $1)) "$2.consul" A) == *127.0.0.1* ]]
+    [[ $(python3 "$HERE/../dns/naming.py" $((DNS + $1)) "$2.consul" A) == *127.0.0.1* ]]
 }
 
 # shellcheck disable=SC2317 # wait_for calls it
@@ -47,7 +45,7 @@ as $ROOT 200 GET 3 acl/tokens
 wait_for 20 "the audit line in the log" grep -q 'sub=audit.*outcome=done.*name=by-default' "$WORK/n3.log"
 
 follower=$((LEADER % 3 + 1))
-FOLLOWER_PID=${PID[$follower]} $PYTHON -B "$TESTS_DIR/acl/faults.py" "${CLIENT[$LEADER]}" "${CLIENT[$follower]}" ||
+FOLLOWER_PID=${PID[$follower]} python3 -B "$TESTS_DIR/acl/faults.py" "${CLIENT[$LEADER]}" "${CLIENT[$follower]}" ||
     fail "with a follower that lags"
 
 is_hidden 1 web.service || fail "DNS answers with a dns-token that does not exist"

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Runs the unmodified python3-consul and npm consul clients (tests/clients) against three nodes. After a smoke
+# Runs the unmodified py-consul and npm consul clients (tests/clients) against three nodes. After a smoke
 # test of each call, they run a lock, a leader election, a semaphore and a watch of CHANGES changes, while the
 # leader is killed KILLS times. TAP output is written next to the log.
 ELECTION_MS=1000
@@ -46,29 +46,27 @@ background() {
     CHILDREN+=("$STARTED")
 }
 
-python=/usr/bin/python3
-$python -c 'import consul' 2>/dev/null || skip "python3-consul is not installed"
-npm_missing=
 npm_at=$RK_BUILD/tests/clients/npm
-npm_missing=$("$clients/install.sh" "$npm_at") || [ -n "$npm_missing" ] || npm_missing="it cannot be installed"
+"$TESTS_DIR/../scripts/npm-install.sh" "$clients" "$npm_at" || fail "npm consul cannot be installed"
 export NODE_PATH=$npm_at/node_modules
 
 cluster_new 3 --session-ttl-min 1s
 cluster_start
 catalog_wait
 
-smoke "python3-consul" $python "$clients/smoke.py"
-[ -n "$npm_missing" ] || smoke "npm consul" node "$clients/smoke.js"
+smoke "py-consul" python3 "$clients/smoke.py"
+smoke "the client of Debian's Patroni" /usr/bin/python3 "$clients/smoke.py"
+smoke "npm consul" node "$clients/smoke.js"
 
-background referee $python "$clients/referee.py" "$WORK" $((3600 * SLOW))
+background referee python3 "$clients/referee.py" "$WORK" $((3600 * SLOW))
 referee=$STARTED
 wait_for 10 "the referee" test -s "$WORK/port"
 port=$(cat "$WORK/port")
 nodes=("${CLIENT[@]}")
-background python $python "$clients/recipes.py" "$port" "${nodes[@]}"
-[ -n "$npm_missing" ] || background npm node "$clients/recipes.js" "$port" "${nodes[@]}"
+background python python3 "$clients/recipes.py" "$port" "${nodes[@]}"
+background npm node "$clients/recipes.js" "$port" "${nodes[@]}"
 wait_for 20 "the first to hold something" count_is tenures 10
-background writer $python "$clients/recipes.py" "$port" --write "$changes" "${nodes[@]}"
+background writer python3 "$clients/recipes.py" "$port" --write "$changes" "${nodes[@]}"
 writer=$STARTED
 
 for ((killed = 0; killed < kills; killed++)); do
@@ -88,7 +86,7 @@ tenures=$(cat "$WORK/tenures")
 wait_for 60 "holders after the last kill" count_is tenures $((tenures + 5))
 for recipe in lock leader semaphore; do
     wait_for 60 "python to hold the $recipe" count_is "$recipe-python" 1
-    [ -n "$npm_missing" ] || wait_for 60 "npm to hold the $recipe" count_is "$recipe-npm" 1
+    wait_for 60 "npm to hold the $recipe" count_is "$recipe-npm" 1
 done
 wait "$writer" || fail "the writer: $(tail -n 5 "$WORK/writer.out" "$WORK/referee.out" "$WORK"/*.out)"
 : >"$WORK/stop"
@@ -104,13 +102,9 @@ held() {
 
 for recipe in lock leader semaphore; do
     held $recipe python
-    [ -n "$npm_missing" ] || held $recipe npm
+    held $recipe npm
 done
 grep -q '\b1 initialized\b' <<<"$verdict" || fail "initialized not just once: $verdict"
 tap_line "$changes watched changes, none lost, no index back, no wake-up for nothing"
-if [ -n "$npm_missing" ]; then
-    note "without the npm package: $npm_missing"
-    tap_line "npm consul # SKIP $npm_missing"
-fi
 echo "1..$number" >>"$tap"
 finish

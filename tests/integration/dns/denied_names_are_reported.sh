@@ -4,8 +4,6 @@
 . "$(dirname "$0")/../lib.sh"
 
 ROOT=5ec2e75e-0000-4000-8000-000000000000
-PYTHON=/usr/bin/python3
-$PYTHON -c 'import dns.query' 2>/dev/null || skip "python3-dnspython is not there"
 
 metric() {
     fetch 1 /metrics -H "X-Consul-Token: $ROOT" | sed -n "s/^raftkv_dns_denied_$1 //p"
@@ -15,7 +13,7 @@ metric() {
 expect() {
     local before response
     before=$(metric queries_total)
-    response=$($PYTHON "$HERE/naming.py" "$DNS" "$1" "$2" | xargs)
+    response=$(python3 "$HERE/naming.py" "$DNS" "$1" "$2" | xargs)
     [ "$response" = "$3" ] || fail "$1 gets $response"
     [ "$(metric queries_total)" -eq $((before + 2 * $4)) ] || fail "$1 does not count as $4 denials"
     [ "$4" = 0 ] || ! is_cleared || fail "the time of the denial of $1 is missing"

@@ -4,8 +4,6 @@
 . "$(dirname "$0")/../lib.sh"
 
 ID=5ec2e75e-0000-4000-8000-00000000000
-PYTHON=/usr/bin/python3
-$PYTHON -c 'import dns.query' 2>/dev/null || skip "python3-dnspython is not there"
 
 # as_root METHOD PATH BODY
 as_root() {
@@ -22,7 +20,7 @@ register() {
 # expect NAME TYPE TEXT: the response code and the records, on one line.
 expect() {
     local got
-    got=$($PYTHON "$HERE/naming.py" "$DNS" "$1" "$2" | xargs)
+    got=$(python3 "$HERE/naming.py" "$DNS" "$1" "$2" | xargs)
     [ "$got" = "$3" ] || fail "$1 $2: expected '$3', got '$got'"
 }
 

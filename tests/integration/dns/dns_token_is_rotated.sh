@@ -5,8 +5,6 @@
 . "$(dirname "$0")/../lib.sh"
 
 ID=5ec2e75e-0000-4000-8000-00000000000
-PYTHON=/usr/bin/python3
-$PYTHON -c 'import dns.query' 2>/dev/null || skip "python3-dnspython is not there"
 
 # as_root STATUS METHOD PATH [BODY]
 as_root() {
@@ -21,7 +19,7 @@ token_create() {
 
 # answers TEXT: the response code and the records for web.service.consul, on one line.
 answers() {
-    [ "$($PYTHON "$HERE/naming.py" "$DNS" web.service.consul A | xargs)" = "$1" ]
+    [ "$(python3 "$HERE/naming.py" "$DNS" web.service.consul A | xargs)" = "$1" ]
 }
 
 ports_choose 1

@@ -3,9 +3,6 @@
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
 
-PYTHON=/usr/bin/python3 # Debian's, which has Debian's modules
-$PYTHON -c 'import dns.query' 2>/dev/null || skip "python3-dnspython is not there"
-
 # registers NODE ADDRESS STATUS [SERVICE]
 registers() {
     http PUT "$(url 1)/v1/catalog/register" -d "{\"Node\": \"$1\", \"Address\": \"$2\",
@@ -16,7 +13,7 @@ registers() {
 
 # names I NAME TYPE: queries over UDP and TCP. Stores the result in NAMED, without the final newline.
 names() {
-    NAMED=$($PYTHON "$HERE/naming.py" $((DNS + $1)) "$2" "$3") || fail "node $1 does not answer"
+    NAMED=$(python3 "$HERE/naming.py" $((DNS + $1)) "$2" "$3") || fail "node $1 does not answer"
 }
 
 is_named() {
@@ -61,7 +58,7 @@ registers h4 10.0.1.2 passing orders
 wait_for 10 "both spellings" is_named 2 oRDers.service.consul A $'NOERROR \nA 10.0.1.1\nA 10.0.1.2'
 
 # The only tagged instance sorts after the maximum number of instances per name.
-$PYTHON - "$(url 1)" <<'END' || fail "the crowd was not registered"
+python3 - "$(url 1)" <<'END' || fail "the crowd was not registered"
 import json, sys, urllib.request
 opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 for node in (f"c{n}" for n in range(131)):

@@ -3,6 +3,5 @@
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
 
-/usr/bin/python3 -c 'import dns.query' 2>/dev/null || skip "python3-dnspython is not there"
-TMPDIR=$WORK /usr/bin/python3 -B "$HERE/names.py" "$RAFTKVD" "$RK_BUILD/raftkv" || fail "names.py"
+TMPDIR=$WORK python3 -B "$HERE/names.py" "$RAFTKVD" "$RK_BUILD/raftkv" || fail "names.py"
 finish

@@ -4,12 +4,10 @@
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
 
-PYTHON=/usr/bin/python3 # Debian's, which has Debian's modules
-$PYTHON -c 'import dns.query' 2>/dev/null || skip "python3-dnspython is not there"
 unshare --net --uts --pid --fork --mount-proc ip link add type veth 2>/dev/null || skip "cannot make namespaces"
 
 play() {
-    TMPDIR=$WORK $PYTHON -B "$HERE/trial/play.py" "$RAFTKVD" "$RK_BUILD/raftkv" "$@" || fail "play.py"
+    TMPDIR=$WORK python3 -B "$HERE/trial/play.py" "$RAFTKVD" "$RK_BUILD/raftkv" "$@" || fail "play.py"
 }
 
 arguments=(--replay "$HERE/trial/quick.events")
