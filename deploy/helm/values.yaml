@@ -22,6 +22,7 @@ settings: {}
 storageSize: 10Gi
 storageClass: ""      # empty: the default class
 
+# The image is Debian 13, where a member needs 1.5Gi for 10,000 instances: see docs/operations/sizing-and-supervising.md.
 resources:
   requests: {cpu: 200m, memory: 128Mi}
   limits: {memory: 1Gi}

@@ -53,7 +53,7 @@ def image_build() -> None:
     run("install", "-Dst", "context/image/usr/bin", *programs)
     run("cp", "--parents", *set(re.findall(r"(/\S+) \(0x", run("ldd", *tools, *programs))), "base")
     run("sh", "-ec", """cd base; mkdir -p etc var/lib; mkdir -m 1777 tmp; touch etc/passwd etc/group
-        cp /bin/true bin/apt-get; tar -c . | docker import - debian:12-slim""")
+        cp /bin/true bin/apt-get; tar -c . | docker import - debian:13-slim""")
     stage = (SOURCE / "deploy/Dockerfile").read_text().split("\nFROM ")[-1]
     Path("context/Dockerfile").write_text("FROM " + stage.replace("--from=build ", ""))
     run("docker", "build", "-t", IMAGE, "context")

@@ -1,6 +1,8 @@
 #!/bin/sh
-# image.sh [BUILDAH_FLAG...] -- builds deploy/Dockerfile with buildah, and runs its client in an empty image.
-# Needs root, a Debian mirror, and the base image or access to its registry.
+# image.sh [BUILDAH_FLAG...] -- builds deploy/Dockerfile with buildah. The image must have no compiler, and run the
+# programs that GCC 16 built. Its client must also run in an empty image.
+# Needs root, a Debian mirror, and the images gcc:16 and debian:13-slim or access to their registry. Without those, tag a
+# minimal Debian 13 as debian:13-slim, and name one that has GCC 16 with `--build-arg BUILD_IMAGE=NAME`.
 set -eu
 cd "$(dirname "$0")/../.."
 work=$(mktemp -d)
@@ -10,7 +12,11 @@ trap 'buildah rmi "$image-empty" "$image" >/dev/null; rm -rf "$work"' EXIT
 buildah build --isolation chroot --format docker -f deploy/Dockerfile -t "$image" "$@" .
 cat >"$work/Dockerfile" <<END
 FROM $image AS server
-RUN ["raftkvd", "--version"]
+USER 0
+RUN ! find / -xdev -xtype f -executable '(' -name cc -o -name cc1 -o -name '*gcc' -o -name 'clang*' ')' | grep .
+USER 8500
+RUN grep -aqE 'GCC: [(][^)]*[)] 16[.]' /usr/bin/raftkvd && grep -aqE 'GCC: [(][^)]*[)] 16[.]' /usr/bin/raftkv
+RUN raftkvd --version && raftkv --version
 FROM scratch
 COPY --from=server /opt/raftkv /opt/raftkv
 USER 1000

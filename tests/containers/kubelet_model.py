@@ -9,6 +9,7 @@ import os
 import re
 import signal
 import subprocess
+import sys
 import threading
 import time
 import urllib.request
@@ -91,6 +92,7 @@ class Pod(threading.Thread):
         mounts = (f"--ro-bind /usr /usr --symlink usr/lib /lib --symlink usr/lib64 /lib64 --proc /proc "
                   f"--dev /dev --dir /etc --ro-bind hosts.{self.namespace} /etc/hosts "
                   f"--ro-bind images/{container['image'].split(':')[0]} /opt").split()
+        mounts += ["--ro-bind", sys.base_prefix, "/python"]  # for shop.py
         for mount in container["volumeMounts"]:
             mounts += ["--dir", mount["mountPath"], "--ro-bind" if mount.get("readOnly") else "--bind",
                        str(volumes[mount["name"]]), mount["mountPath"]]

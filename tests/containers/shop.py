@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -IS
+#!/usr/bin/env -S LD_LIBRARY_PATH=/python/lib /python/bin/python3 -IS
 """The program of the Kubernetes guide. It starts more slowly than the guide's liveness probe would allow."""
 import contextlib
 import os
