@@ -1,29 +1,31 @@
 #!/bin/bash
-# bare_debian.sh [--release 12|13] [--http|--check[-all]|--arm64|--tarball FILE|--drill DIR] [--folder DIR] -- tests this tree on a
-# minimal Debian system, which debootstrap installs from the host's mirror. Ends with "N passed, N failed, N skipped".
+# bare_debian.sh [OPTION...] -- tests this tree on a minimal Debian system, which debootstrap installs from the host's
+# mirror. Ends with "N passed, N failed, N skipped".
 #
-# One copy of the system, "builder", runs scripts/simulate_cluster.sh, plain and with TLS, and builds the package.
+# One copy of the system, "builder", gets the `gcc` and `python3` of the host's PATH, read-only. It runs
+# scripts/simulate_cluster.sh, plain and with TLS, and builds the package and the portable tarball.
 # Another, "target", has no compiler; it boots its own systemd without a network and runs installed.sh.
 # Then cluster.sh sets up a cluster on several copies of the target, in a private network.
 #
 #   --release N     the Debian release, independent of the host's; the default is 12
 #   --http          also runs the HTTP, TLS and contract tests (make check-http)
-#   --check         also runs scripts/check.sh
-#   --check-all     also runs scripts/check.sh --all
-#   --arm64         instead cross-compiles for arm64 and runs the unit tests under qemu-user
 #   --tarball FILE  builds FILE instead of this tree, and applies the checks of `make distcheck` to that build
+#   --thorough      also runs scripts/check.sh --all; with --tarball, it instead runs scripts/check.sh and all of
+#                   `make check`, and builds this tree too. The builder gets the host's Node.js for these.
+#   --arm64         instead cross-compiles for arm64 and runs the unit tests under qemu-user
 #   --drill DIR     instead runs drill.sh with old.deb, new.deb, old.tar.gz and new.tar.gz (portable) from DIR
 #   --folder DIR    keeps the systems in DIR/CODENAME and reuses them; by default they take about 2.5 GB of memory
 #
-# CONFIGURE_FLAGS are passed to configure. The test is skipped without root, a mirror, debootstrap or
-# systemd-container. Everything runs in mount and PID namespaces that end with this script.
+# CONFIGURE_FLAGS are passed to configure. The test is skipped without root or a mirror.
+# Everything runs in mount and PID namespaces that end with this script.
 set -eu
 here=$(cd "$(dirname "$0")" && pwd)
 # shellcheck source-path=SCRIPTDIR source=../../scripts/lib.sh
 . "$here/../../scripts/lib.sh"
 
-usage="usage: bare_debian.sh [--release 12|13] [--http|--check[-all]|--arm64|--tarball FILE|--drill DIR] [--folder DIR]"
-export CODENAME=bookworm CACHE='' MODE='' TARBALL='' DRILL='' FOLDER='' MIRROR='' CGROUP='' WORK=''
+usage="usage: bare_debian.sh [--release 12|13] [[--http|--tarball FILE] [--thorough]|--arm64|--drill DIR] [--folder DIR]"
+export CODENAME=bookworm MODE='' THOROUGH='' TARBALL='' DRILL='' FOLDER=''
+export CACHE='' MIRROR='' SECURITY_MIRROR='' CGROUP='' WORK=''
 while [ $# -gt 0 ]; do
     case $1 in
     --release)
@@ -34,10 +36,11 @@ while [ $# -gt 0 ]; do
         *) die "--release must be 12 or 13" ;;
         esac
         ;;
-    --http | --check | --check-all | --arm64)
+    --http | --arm64)
         [ -z "$MODE" ] || die "$usage"
         MODE=${1#--}
         ;;
+    --thorough) THOROUGH=yes ;;
     --tarball) TARBALL=$(realpath -e -- "${2:?--tarball needs a file}") && shift || exit 1 ;;
     --drill) DRILL=$(realpath -e -- "${2:?--drill needs a directory}") && shift || exit 1 ;;
     --folder) FOLDER=$(realpath -e -- "${2:?--folder needs a directory}") && shift || exit 1 ;;
@@ -46,7 +49,8 @@ while [ $# -gt 0 ]; do
     shift
 done
 [ -z "$MODE" ] || [ -z "$TARBALL" ] || die "$usage"
-[ -z "$DRILL" ] || [ -z "$MODE$TARBALL" ] || die "$usage"
+[ "$MODE" != arm64 ] || [ -z "$THOROUGH" ] || die "$usage"
+[ -z "$DRILL" ] || [ -z "$MODE$TARBALL$THOROUGH" ] || die "$usage"
 CACHE=$(cache_directory)/debian/$CODENAME
 
 skip() {
@@ -58,6 +62,8 @@ mirror_find() {
     # shellcheck disable=SC2016 # apt fills it in
     MIRROR=$(apt-get indextargets --format '$(REPO_URI)' 'Origin: Debian' 'Label: Debian' | head -n 1)
     [ -n "$MIRROR" ] || skip "apt knows no Debian mirror; apt-get update may help"
+    # shellcheck disable=SC2016
+    SECURITY_MIRROR=$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian-Security' | head -n 1)
     eval "$(apt-config shell http_proxy Acquire::http::Proxy)"
     export http_proxy
     /usr/lib/apt/apt-helper download-file "${MIRROR}dists/$CODENAME/InRelease" "$WORK/release" &>/dev/null ||
@@ -85,8 +91,8 @@ clean_up() {
 }
 
 [ "$(id -u)" -eq 0 ] || skip "needs root"
-for tool in apt-get debootstrap systemd-nspawn ip pkill; do
-    command -v $tool >/dev/null || skip "needs $tool"
+for tool in apt-get debootstrap systemd-nspawn ip pkill readelf gcc python3; do
+    command -v $tool >/dev/null || die "needs $tool"
 done
 unshare --mount --pid --net --cgroup --fork true || skip "namespaces cannot be made here"
 WORK=$(mktemp -d "${TMPDIR:-/tmp}/raftkv-bare-XXXXXX")

@@ -36,6 +36,18 @@ restart() {
     eventually says ^ready unit StatusText
 }
 
+# Runs before the package brings the libraries.
+portable_tarball_runs_without_the_libraries() {
+    not says libmicrohttpd ldconfig --print-cache
+    mkdir /srv/portable
+    tar -C /srv/portable -xf /srv/portable.tar.gz --strip-components=1
+    systemd-run --unit=portable --property=DynamicUser=yes --service-type=notify /srv/portable/raftkvd --dev
+    eventually /srv/portable/raftkv status --check
+    /srv/portable/raftkv kv put greeting portable
+    says ^portable /srv/portable/raftkv kv get greeting
+    systemctl stop portable
+}
+
 installing_starts_a_node_that_answers() {
     apt-get -qy --no-install-recommends install /srv/old.deb
     says ^ok ask /healthz
@@ -44,6 +56,11 @@ installing_starts_a_node_that_answers() {
     systemctl is-enabled raftkvd
     says '^raftkv$' stat -c %U "/proc/$(unit MainPID)"
     says '^directory raftkv 700$' stat -c '%F %U %a' /var/lib/raftkv
+}
+
+system_has_no_compiler() {
+    find / -xdev -xtype f -executable \
+        \( -name cc -o -name cc1 -o -name '*gcc' -o -name 'gcc-[0-9]*' -o -name 'clang*' \) | not grep .
 }
 
 files_are_where_debian_looks() {
@@ -263,7 +280,9 @@ END
     says '^Healthy: +0 of 0' raftkv app status shop/prod
 }
 
+step portable_tarball_runs_without_the_libraries
 step installing_starts_a_node_that_answers
+step system_has_no_compiler
 step files_are_where_debian_looks
 step page_and_metrics_are_served
 step ordinary_user_runs_both_programs_from_another_folder

@@ -9,8 +9,10 @@ cd "$(dirname "$0")/../.."
 [ -x configure ] || autoreconf -fi
 mkdir -p build-arm64
 cd build-arm64
+# Debian's cross GCC is too old.
 # shellcheck disable=SC2086 # a list of flags
-../configure -q --build="$(uname -m)-linux-gnu" --host=aarch64-linux-gnu --enable-werror CFLAGS=-O2 ${CONFIGURE_FLAGS:-}
+../configure -q --build="$(uname -m)-linux-gnu" --host=aarch64-linux-gnu CC='clang-22 --target=aarch64-linux-gnu' \
+    --enable-werror CFLAGS=-O2 ${CONFIGURE_FLAGS:-}
 
 # The default CPU has pointer authentication, which is very slow to emulate.
 export QEMU_CPU=neoverse-n1
