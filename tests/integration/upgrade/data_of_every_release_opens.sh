@@ -123,8 +123,8 @@ expect_saved_lookups() {
     has_level 15 || return 0
     sed -Ei "s/127\.0\.0\.1:[0-9]+/${CLIENT[1]}/g" "$OLD/proxy/members"
     ports_choose 1
-    RAFTKV_CLIENT_ENV=/dev/null "$RK_BUILD/raftkv" proxy --addr "$(url 1)" --listen "127.0.0.1:$PORT" \
-        --members-file "$OLD/proxy/members" 2>"$WORK/n-proxy.log" &
+    RAFTKV_CLIENT_ENV=/dev/null "$UNPRIVILEGED" "$RK_BUILD/raftkv" proxy --addr "$(url 1)" \
+        --listen "127.0.0.1:$PORT" --members-file "$OLD/proxy/members" 2>"$WORK/n-proxy.log" &
     proxy=$!
     CHILDREN+=("$proxy")
     wait_for 20 "the proxy" eval "! port_is_free $PORT"

@@ -228,11 +228,11 @@ directory_open level-14
 for host in in-snapshot in-log; do
     has_local_check "$TOKEN" "$host" || fail "the host $host has no local check"
 done
-node_stop 1
 
-directory_open level-14 # again, because the places in a queue lapse even sooner
 # Each lock has been handed over once, and its queue goes on in the recorded order.
 for key in in-snapshot in-log; do
+    node_stop 1
+    directory_open level-14 # again, because the places in a queue lapse even sooner
     expect_field "locks?prefix=$key" '.[0] | [.SessionName, .Waiters[].SessionName]' '["second","third","fourth"]'
     as "$TOKEN" 200 PUT 1 "session/destroy/$(jq -r '.[0].Session' <<<"$BODY")"
     expect_field "locks?prefix=$key" '.[0] | [.SessionName, .Waiters[].SessionName]' '["third","fourth"]'

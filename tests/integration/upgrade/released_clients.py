@@ -63,8 +63,8 @@ def running(name, command, **environment):
 
 
 def delete_status(name):
-    """Only today's CLI refuses to delete a folder without --recurse."""
-    return int(name.startswith("folder") and not SOURCE)
+    """The CLI refuses to delete a folder without --recurse."""
+    return int(name.startswith("folder"))
 
 
 def test_keys_are_read(node):
@@ -113,7 +113,7 @@ def test_folders_are_synced_exported_and_imported(node):
     raftkv("kv", "delete", "sync/", "--recurse")
     raftkv("kv", "import", input=exported)
     same(tree_of(node, "sync"), {"a": "1", "b": "2"})
-    same("TTL" in node.json("/v1/kv/sync/b", token=TOKEN)[0], not SOURCE)
+    check("TTL" in node.json("/v1/kv/sync/b", token=TOKEN)[0], "the import has dropped the TTL")
 
 
 def test_locks_exclude_each_other(node):

@@ -9,21 +9,21 @@ if [ "${1:-}" != --inside ]; then
         echo "SKIPPED: needs ip(8) and permission to create a network namespace"
         exit 77
     fi
-    exec unshare --net bash "$0" --inside
+    # The addresses are set up here, because machines.sh drops the capabilities. A member takes a caller with a loopback
+    # address for its own machine, so the proxy must call from another address.
+    # shellcheck disable=SC2016 # the inner shell expands it
+    exec unshare --net sh -ec 'ip link set lo up
+        ip address add 198.51.100.4 dev lo
+        ip route add local 192.0.2.0/24 dev lo src 198.51.100.4
+        exec bash "$0" --inside' "$0"
 fi
 # shellcheck source-path=SCRIPTDIR source=../setup/machines.sh
 . "$(dirname "$0")/../setup/machines.sh"
 # shellcheck source-path=SCRIPTDIR source=release.sh
 . "$TESTS_DIR/integration/upgrade/release.sh"
 
-# A member takes a caller with a loopback address for its own machine, so the proxy must call from another address.
 NET=192.0.2
 CLIENT=([1]=$NET.1:8500 [2]=$NET.2:8500 [3]=$NET.3:8500)
-ip -batch - <<END || fail "cannot set up the addresses"
-link set lo up
-address add 198.51.100.4 dev lo
-route add local $NET.0/24 dev lo src 198.51.100.4
-END
 
 NEW_RELEASE=$(dirname "$(command -v raftkvd)")
 PATH=$OLD_RELEASE:$PATH
