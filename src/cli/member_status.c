@@ -320,7 +320,7 @@ static void report_take(const struct survey *survey, struct survey_row *row, con
     const bool is_leader = strcmp(row->name, survey->leader) == 0;
 
     listed_encryption_take(row, member);
-    if (is_leader || (json_is_number(age) && json_number_value(age) <= SURVEY_SILENT_MS)) {
+    if (is_leader || (json_is_number(age) && json_number_value(age) <= (double)SURVEY_SILENT_MS)) {
         row_fail(row, is_leader ? "leader" : "follower",
                  strcmp(row->why, advice_token_needs_https) == 0
                      ? advice_token_needs_https

@@ -69,7 +69,7 @@ struct sm_traffic_group traffic_worse_of(const struct sm_traffic_group *a,
 
 static double ppm_of(uint64_t part, const struct traffic_counts *counts)
 {
-    return (double)part * SM_TRAFFIC_MILLION / (double)counts->requests;
+    return (double)part * (double)SM_TRAFFIC_MILLION / (double)counts->requests;
 }
 
 static double latency_us_of(const struct traffic_counts *counts)
@@ -246,7 +246,7 @@ static struct baseline hosts_compare(const struct traffic_group *candidate,
         return watched;
     }
     return (struct baseline){
-        clamp(past.errors_offset_ppm - PAST_BURSTS_PPM, 0, PAST_OFFSET_PPM_MAX),
+        clamp(past.errors_offset_ppm - (double)PAST_BURSTS_PPM, 0, PAST_OFFSET_PPM_MAX),
         clamp(past.declined_offset_ppm, 0, PAST_OFFSET_PPM_MAX),
         clamp(past.latency_factor, PAST_FACTOR_MIN, PAST_FACTOR_MAX)};
 }

@@ -44,7 +44,7 @@ static struct evidence evidence_of(const struct traffic_series *series,
 static bool is_far_above(const struct sm_traffic_group *group, uint32_t own_ppm,
                          uint32_t reference_ppm, uint64_t margin_percent)
 {
-    const double millions = (double)group->requests_count / SM_TRAFFIC_MILLION;
+    const double millions = (double)group->requests_count / (double)SM_TRAFFIC_MILLION;
 
     return own_ppm > reference_ppm +
                          rk_max_u64(TRAFFIC_OUTAGE_PPM, margin_percent * TRAFFIC_PPM_PER_PERCENT) &&
@@ -133,7 +133,7 @@ bool traffic_judge(const struct traffic_series *series, const struct traffic_ste
         const struct evidence evidence = evidence_of(series, step);
         /* The mark makes a new leader wait for as many good intervals as a step needs. */
         ret->is_suspect =
-            score >= SUSPECT_SCORE || (score > 0 && !evidence.is_flowing) ||
+            score >= (double)SUSPECT_SCORE || (score > 0 && !evidence.is_flowing) ||
             evidence.outages_count > 0 || has_bad_unjudged(series, policy, ret) ||
             (ret->is_suspect && (score > 0 || evidence.count < SM_APP_TRAFFIC_INTERVALS));
         may_pass = state_judge(series, step, &evidence, ret) && score <= 0 && !ret->is_suspect;

@@ -60,11 +60,12 @@ static void shares_add(struct measure *measure, double count, struct shares shar
 {
     const double own = count * shares.candidate_ppm;
     const double expected = count * (shares.stable_ppm + larger(shares.offset_ppm, 0));
-    const double margin = count * (double)margin_percent * TRAFFIC_PPM_PER_PERCENT;
+    const double margin = count * (double)margin_percent * (double)TRAFFIC_PPM_PER_PERCENT;
 
     /* A few requests without an error say little in the candidate's favor. */
-    measure->score +=
-        own > expected + margin / 2 ? 1 : larger(-1, -(expected + margin) / SM_TRAFFIC_MILLION);
+    measure->score += own > expected + margin / 2
+                          ? 1
+                          : larger(-1, -(expected + margin) / (double)SM_TRAFFIC_MILLION);
     measure->candidate += own;
     measure->stable += count * shares.stable_ppm;
     measure->expected += expected;
@@ -99,7 +100,7 @@ static double latency_limit_us(const struct sm_app_policy *policy,
                               : larger(it->latency_factor, 1) * (1 + 2 * margin);
 
     return larger(factor * it->stable.latency_us,
-                  (double)it->stable.latency_us + LATENCY_MARGIN_US_MIN);
+                  (double)it->stable.latency_us + (double)LATENCY_MARGIN_US_MIN);
 }
 
 /* Requests that fail or are declined are often quick, so the fix for them may be slower. */
@@ -145,8 +146,8 @@ static double score_of(const struct measure *measure)
 
 static bool exceeds_chance(const struct measure *measure, double deviations)
 {
-    return traffic_exceeds_chance(measure->candidate / SM_TRAFFIC_MILLION,
-                                  measure->expected / SM_TRAFFIC_MILLION, deviations);
+    return traffic_exceeds_chance(measure->candidate / (double)SM_TRAFFIC_MILLION,
+                                  measure->expected / (double)SM_TRAFFIC_MILLION, deviations);
 }
 
 static void run_describe(const struct run *run, struct sm_traffic *ret)
@@ -197,7 +198,7 @@ double traffic_score(const struct traffic_series *series, const struct sm_app_po
         run_describe(&run, ret);
         /* With a steady share of declined requests, chance alone would keep many a step from passing. */
         const double declined =
-            exceeds_chance(&run.declined, DEVIATIONS / 2.0) ? score_of(&run.declined) : 0;
+            exceeds_chance(&run.declined, (double)DEVIATIONS / 2.0) ? score_of(&run.declined) : 0;
         highest = larger(larger(highest, declined),
                          larger(score_of(&run.errors), score_of(&run.latency)));
         if (score_of(&run.errors) >= failing && exceeds_chance(&run.errors, DEVIATIONS)) {

@@ -31,8 +31,9 @@ static struct figures figures_of(const struct sm_traffic_group *group)
 {
     struct figures figures;
 
-    figure_format(100.0 * group->errors_ppm / SM_TRAFFIC_MILLION, figures.percent);
-    figure_format(100.0 * group->declined_ppm / SM_TRAFFIC_MILLION, figures.declined_percent);
+    figure_format(100.0 * group->errors_ppm / (double)SM_TRAFFIC_MILLION, figures.percent);
+    figure_format(100.0 * group->declined_ppm / (double)SM_TRAFFIC_MILLION,
+                  figures.declined_percent);
     figure_format(group->latency_us / 1000.0, figures.ms);
     return figures;
 }

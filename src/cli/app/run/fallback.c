@@ -59,7 +59,7 @@ void fallback_load(struct wrapper *wrapper)
     version_copy(&wrapper->fallback, &wrapper->worked);
     reply_take_text(data, "Exited", wrapper->retry.id, sizeof(wrapper->retry.id));
     wrapper->retry.failures =
-        retries >= 0 && retries < FAILURES_MAX ? (uint32_t)retries : FAILURES_MAX;
+        retries >= 0 && retries < (double)FAILURES_MAX ? (uint32_t)retries : FAILURES_MAX;
     const uint64_t saved_s = reply_take_number(data, "SavedAt");
     const uint64_t now_s = rk_wall_ms() / 1000;
     wrapper->has_exported_cache = saved_s > 0;
