@@ -20,8 +20,8 @@ from .waiting import DEADLINE_FACTOR, wait_for
 
 
 class Node:
-    """One raftkvd, which runs without capabilities. `entry` and `wrapper` are prefixes of its command, and only
-    the first has the test's capabilities. Changes to any attribute take effect at the next start."""
+    """One raftkvd, which runs without capabilities. `entry` and `wrapper` are prefixes of its command, and
+    only the first has the test's capabilities. Changes to any attribute take effect at the next start."""
 
     def __init__(self, program, directory, number=1, flags=(), host=HOST, ports=None):
         self.program, self.number, self.name, self.host = program, number, f"n{number}", host
