@@ -181,7 +181,7 @@ static bool is_heard(const struct cli *cli, const json_t *member)
     const json_t *age = json_object_get(member, "contact_age_ms");
 
     if (json_is_number(age)) {
-        return json_number_value(age) < SILENT_MS;
+        return json_number_value(age) < (double)SILENT_MS;
     }
     struct call call = call_begin(cli, "GET", "/v1/status/node", NULL);
     const bool may_lead =
