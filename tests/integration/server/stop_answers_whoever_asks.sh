@@ -1,6 +1,9 @@
 #!/bin/bash
 # SIGTERM with hundreds of active requests, blocking queries and streams. Each gets a result or an error until the
 # port refuses connections, and the node exits within 5 s. Tests a leader of three and a single node.
+
+# A graceful stop resets some new connections unless the node may attach a socket filter.
+export RK_CAPABILITIES=net_admin
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
 

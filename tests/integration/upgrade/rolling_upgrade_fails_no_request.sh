@@ -2,6 +2,9 @@
 # A cluster of the previous release is upgraded one member at a time, and no read or write fails. Until the last member is upgraded,
 # the cluster stays at that release's highest feature level, at which a member can still return to it. With IS_HELD,
 # feature-level-max has kept the cluster one level lower.
+
+# A graceful stop resets some new connections unless the node may attach a socket filter.
+export RK_CAPABILITIES=net_admin
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
 # shellcheck source-path=SCRIPTDIR source=versions.sh
