@@ -69,7 +69,7 @@ previous_release_is_set_up() {
     fence_rises
     for n in 1 2 3; do
         eventually on $n "sudo sh -c 'sha256sum $BACKUPS/*.rkb' >sums"
-        on $n "echo 'feature-level-max = 14' | sudo tee -a $ETC/raftkv.conf" # for the downgrade below
+        on $n "echo 'feature-level-max = 15' | sudo tee -a $ETC/raftkv.conf" # for the downgrade below
     done
 }
 
