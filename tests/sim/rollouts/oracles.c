@@ -537,7 +537,7 @@ static void failure_check(uint32_t version)
         }
         return;
     }
-    world.counts[reason <= SM_ROLLOUT_NONE_HEALTHY ? COUNT_REJECTED + reason - SM_ROLLOUT_REJECTED
+    world.counts[reason <= SM_ROLLOUT_NONE_HEALTHY ? COUNT_REJECTED + (reason - SM_ROLLOUT_REJECTED)
                                                    : COUNT_STOPPED]++;
     if (is_guaranteed() && !it->has_trouble && it->stops_count < 2 &&
         document_works(&world.versions[version])) {

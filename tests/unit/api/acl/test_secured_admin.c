@@ -145,7 +145,8 @@ START_TEST(bootstrap_creates_the_builtin_token_and_policy)
     ck_assert(secured_body_has("'SecretID':'" ROOT_SECRET
                                "','Description':'Bootstrap Token (Global "
                                "Management)','Policies':[" MANAGEMENT_LINK "],'Local':false,"));
-    ck_assert_str_ne(secured_uuid("AccessorID").text, "00000000-0000-0000-0000-000000000000");
+    const struct uuid accessor = secured_uuid("AccessorID");
+    ck_assert_str_ne(accessor.text, "00000000-0000-0000-0000-000000000000");
     secured_expect(NULL, "GET acl/token/self", "", 200,
                    "{'AccessorID':'" ANONYMOUS_ID "','SecretID':'" HIDDEN
                    "','Description':'Anonymous "
@@ -232,7 +233,9 @@ START_TEST(optional_fields_of_a_token_have_defaults)
 
     secured_expect(ROOT_SECRET, "PUT acl/token", bodies[_i], 200,
                    "'Description':'','Policies':[],'Local':false,'CreateTime':");
-    ck_assert_str_ne(secured_uuid("AccessorID").text, secured_uuid("SecretID").text);
+    const struct uuid accessor = secured_uuid("AccessorID");
+    const struct uuid secret = secured_uuid("SecretID");
+    ck_assert_str_ne(accessor.text, secret.text);
     secured_do("PUT acl/token", "{'AccessorID':'00000000-0000-0000-0000-000000000100'}");
     secured_do("PUT acl/token/" ANONYMOUS_ID, bodies[_i]);
 }
