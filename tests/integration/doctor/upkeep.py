@@ -7,6 +7,7 @@ import shutil
 import signal
 import socket
 import socketserver
+import subprocess
 import threading
 import unittest
 from pathlib import Path
@@ -95,9 +96,12 @@ def test_download_does_not_make_up_for_a_failed_backup():
 
 
 def test_audit_log_is_rotated_without_a_gap_and_losses_are_reported():
-    with Patient(1, ["--audit-log", "audit.log", "--audit-log-max-size", "1KiB"]) as cluster:
-        node, log = cluster.nodes[0], Path("audit.log")
-        group = 4 if os.geteuid() == 0 else max([os.getegid(), *os.getgroups()])
+    cluster = Patient(1, ["--audit-log", "audit.log", "--audit-log-max-size", "1KiB"])
+    node, log, group = cluster.nodes[0], Path("audit.log"), max([os.getegid(), *os.getgroups()])
+    # A node can give a file only to a group of its own. Only root, outside a user namespace, can add one.
+    if subprocess.run(["setpriv", "--groups=4", "true"], capture_output=True).returncode == 0:
+        node.entry, group = ["setpriv", "--groups=4"], 4
+    with cluster:
         with contextlib.suppress(OSError):  # a user namespace may lack the group
             os.chown(log, -1, group)
         log.chmod(0o640)

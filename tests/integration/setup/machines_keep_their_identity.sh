@@ -7,7 +7,7 @@ export RK_CAPABILITIES=setfcap # root needs it to create the user namespaces of 
 # named HOST_NAME COMMAND...
 named() {
     # shellcheck disable=SC2016
-    unshare -ru sh -c 'hostname "$0" && exec "$@"' "$@"
+    unshare -ru sh -c 'hostname "$0" && exec "$@"' "$1" "$UNPRIVILEGED" "${@:2}"
 }
 named probe true 2>/dev/null || skip "each machine needs a namespace for its host name"
 

@@ -17,7 +17,7 @@ from pathlib import Path
 from harness.cases import cases_in, check, run_cases, same
 from harness.client import try_request
 from harness.cluster import Cluster
-from harness.processes import free_port
+from harness.processes import UNPRIVILEGED, free_port
 from harness.waiting import DEADLINE_FACTOR, wait_for, wait_for_value
 
 RAFTKVD, RAFTKV, *SOURCE = map(os.path.abspath, sys.argv[1:])
@@ -194,7 +194,7 @@ def test_proxy_stands_for_its_machine(node):
     def checks():
         return [(it["Node"], it["Status"]) for it in node.json("/v1/health/checks/local", token=TOKEN)]
 
-    command = [RAFTKV, "proxy", "--listen", proxy, "--node", "machine", "--local-checks",
+    command = [UNPRIVILEGED, RAFTKV, "proxy", "--listen", proxy, "--node", "machine", "--local-checks",
                "--default-token-file", os.path.abspath("proxy-token")]
     with running("proxy", command), socket.create_server(("127.0.0.1", 0)) as target:
         wait_for("the proxy", lambda: try_request(proxy, "PUT", "/v1/kv/proxy/key", "1").status == 200)
