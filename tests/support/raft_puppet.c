@@ -63,7 +63,8 @@ void say_heartbeat(raft_node_id from, raft_term term, raft_index commit)
 void say_append(raft_node_id from, raft_term term, struct raft_entry_id previous,
                 const raft_term *terms, uint32_t count)
 {
-    struct raft_entry entries[RAFT_WRITE_ENTRIES_MAX + 1] = {0};
+    /* The node's output points into the message, and the caller may examine it. */
+    static struct raft_entry entries[RAFT_WRITE_ENTRIES_MAX + 1];
     RK_ASSERT(count <= RAFT_WRITE_ENTRIES_MAX + 1);
     for (uint32_t i = 0; i < count; i++) {
         entries[i].id = (struct raft_entry_id){.term = terms[i], .index = previous.index + 1 + i};
