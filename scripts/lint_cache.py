@@ -9,7 +9,9 @@ to the linter. A pass is recorded as an empty file in CACHE, named after a diges
 linter read. Failures are never recorded.
 """
 import contextlib
+import functools
 import hashlib
+import json
 import os
 import re
 import shlex
@@ -19,7 +21,6 @@ import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
-from typing import Optional
 
 UNUSED_SECONDS_MAX = 30 * 24 * 3600
 
@@ -38,33 +39,42 @@ class Linter:
         """Lists the files that can affect the result."""
         raise NotImplementedError
 
-    def key(self, file: Path) -> Optional[str]:
+    def key(self, file: Path) -> str | None:
         """Returns None if the inputs are unknown. Their paths differ between CI runs, and are left out."""
         try:
             contents = [digest(path) for path in self.inputs(file)]
-        except (OSError, subprocess.CalledProcessError):
+        except (OSError, KeyError):
             return None
         return hashlib.sha256(repr([self.identity, str(file), contents]).encode()).hexdigest()
 
 
 class ClangTidy(Linter):
-    def __init__(self, build: str, options: list[str]) -> None:
+    def __init__(self, build: str, options: list[str], files: list[Path]) -> None:
         super().__init__("clang-tidy-22")
         flags = Path("compile_flags.txt").read_text().splitlines()
         flags += shlex.split(subprocess.check_output(["pkg-config", "--cflags", "check"], text=True))
         self.identity += [flags, options]
         self.options = options
         self.flags = [f"-I{build}", *flags]
+        self.included = self.scan(files)
+
+    def scan(self, files: list[Path]) -> dict[Path, list[Path]]:
+        """Lists what each file includes, and omits the files for which that fails."""
+        # The compiler of the same installation finds the same headers, including those of the system.
+        clang = str(self.program.with_name("clang"))
+        words = [clang, "-D__clang_analyzer__", *self.flags, "-c"]
+        commands = [{"directory": os.getcwd(), "file": name, "arguments": [*words, name, "-o", f"{name}.o"]}
+                    for name in map(str, files)]
+        scanner = [str(self.program.with_name("clang-scan-deps")), "--compilation-database=/dev/stdin"]
+        output = subprocess.run(scanner, input=json.dumps(commands), text=True, capture_output=True).stdout
+        rules = (rule.partition(": ") for rule in output.replace("\\\n", " ").splitlines())
+        return {Path(target.removesuffix(".o")): [*map(Path, names.split())] for target, _, names in rules}
 
     def command(self, file: Path) -> list[str]:
         return [str(self.program), "--quiet", *self.options, str(file), "--", *self.flags]
 
     def inputs(self, file: Path) -> list[Path]:
-        # The compiler of the same installation finds the same headers, including those of the system.
-        clang = self.program.with_name("clang")
-        rule = subprocess.check_output([clang, "-M", "-D__clang_analyzer__", *self.flags, file], text=True,
-                                       stderr=subprocess.DEVNULL)
-        return [*map(Path, rule.replace("\\\n", " ").split()[1:]), *files_above(file, ".clang-tidy")]
+        return [*self.included[file], *files_above(file, ".clang-tidy")]
 
 
 class ShellCheck(Linter):
@@ -91,6 +101,11 @@ class ShellCheck(Linter):
 
 
 def digest(path: Path) -> str:
+    return digest_of_version(path, path.stat().st_ctime_ns)
+
+
+@functools.cache
+def digest_of_version(path: Path, _changed_ns: int) -> str:
     return hashlib.sha256(path.read_bytes()).hexdigest()
 
 
@@ -125,15 +140,16 @@ def prune(cache: Path) -> None:
 
 def main() -> int:
     linter: Linter
+    files = [Path(name) for name in sys.stdin.read().splitlines()] if len(sys.argv) > 2 else []
     if len(sys.argv) >= 4 and sys.argv[2] == "clang-tidy":
-        linter = ClangTidy(sys.argv[3], sys.argv[4:])
+        linter = ClangTidy(sys.argv[3], sys.argv[4:], files)
     elif sys.argv[2:3] == ["shellcheck"]:
         linter = ShellCheck(sys.argv[3:])
     else:
         sys.exit(__doc__)
     cache = Path(sys.argv[1])
     with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
-        outcomes = list(pool.map(lambda name: lint(linter, cache, Path(name)), sys.stdin.read().splitlines()))
+        outcomes = list(pool.map(lambda file: lint(linter, cache, file), files))
     prune(cache)
     print(f"{sys.argv[2]}: {len(outcomes)} files, of which {outcomes.count('unchanged')} had passed before")
     return int("failed" in outcomes)
