@@ -132,12 +132,15 @@ simulator_hashes() {
         (set -o pipefail && tests/sim/node/raftkv-sim-node --apps --seed 1 --runs 10 --hash | grep -xE '[0-9]+ [0-9a-f]{16}')
 }
 
-# Runs fresh seeds, and verifies that a seed gives the same run with gcc and with clang.
+# Runs the fixed seeds of `make check` and new ones, and verifies that a seed gives the same run with gcc and with clang.
 stage_sim() {
-    local programs=(tests/sim/raftkv-sim tests/sim/node/raftkv-sim-node)
+    local program programs=(tests/sim/raftkv-sim tests/sim/node/raftkv-sim-node)
     asan_build "${programs[@]}" && as_one_test quietly "$tmp/clang.hashes" simulator_hashes || return 1
-    gcc_build "${programs[@]}" && as_one_test quietly "$tmp/gcc.hashes" simulator_hashes || return 1
+    gcc_build "${simulators[@]}" && as_one_test quietly "$tmp/gcc.hashes" simulator_hashes || return 1
     as_one_test diff -u "$tmp/gcc.hashes" "$tmp/clang.hashes"
+    for program in "${simulators[@]}"; do
+        srcdir=.. as_one_test quietly "$program.log" "$program"
+    done
     as_one_test quietly sim.log make -s check-sim RUNS=2000
 }
 

@@ -19,19 +19,21 @@ slow_runs=(
     # They take more than 60 s.
     rollouts_outlive_killed_leaders recipes_protect_real_programs programs_are_supervised
     doctor_checks_a_secured_cluster sessions_are_shared tls_comes_without_a_failed_write
-    traffic_reveals_bad_changes consul_is_migrated data_of_every_release_opens
+    traffic_reveals_bad_changes consul_is_migrated data_of_every_release_opens golden_directory_opens
+    balancers_outlast_the_cluster proxy_answers_dns contract_holds_through_the_proxy proxy_stands_for_its_machine
+    doctor_checks_data_and_apps doctor_names_sick_members programs_run_as_apps restore_harms_nothing_else
 )
 
 # The integration tests that send malformed requests or give the programs malformed files. Every change must pass them
 # under AddressSanitizer. `.ci/run full` runs all others under it.
 asan_malformed_runs=(
-    traffic_reveals_bad_changes damaged_snapshot_is_not_served schemas_are_enforced responses_match_consul
-    people_sign_on parser_seam_holds hostile_peer_bodies_do_no_harm ignored_input_is_reported tls_faults_are_named
-    definition_files_are_registered backups_in_consuls_archive directory_is_inspected wrong_start_changes_nothing
-    errors_have_codes proxy_answers_dns
+    proxy_answers_dns traffic_reveals_bad_changes damaged_snapshot_is_not_served schemas_are_enforced
+    responses_match_consul people_sign_on parser_seam_holds hostile_peer_bodies_do_no_harm ignored_input_is_reported
+    tls_faults_are_named definition_files_are_registered backups_in_consuls_archive directory_is_inspected
+    wrong_start_changes_nothing errors_have_codes
 )
 
-# The programs of `make check` that run under AddressSanitizer only in `.ci/run full`.
+# The programs of `make check` that only `.ci/run full` runs with all their seeds. scripts/check.sh runs a few.
 simulators=(tests/sim/{node/raftkv-sim-node,raftkv-small-worlds,raftkv-sim,rollouts/raftkv-sim-rollouts})
 
 # The tests of `make check` that belong to the stages `lint` and `repository`.
@@ -78,23 +80,27 @@ as_skipped() { # REASON
     echo "0 0 1" >>"$counts"
 }
 
-# skips_record BUILD: includes the cases that an integration test has skipped, although it has passed as a whole.
+# skips_record DIRECTORY: includes the cases that a test in Python has skipped, although it has passed as a whole.
 skips_record() {
     local result
     tests_skips "$1" >>"$skips"
-    for result in "$1"/tests/integration/logs/*.trs; do
-        grep -as '^SKIP: ' "${result%.trs}.log" | sed "s/^SKIP/$(basename "$result" .trs)/" >>"$skips"
-    done
+    find "$1" -name '*.trs' | while read -r result; do
+        grep -as '^SKIP: ' "${result%.trs}.log" | sed "s/^SKIP/$(basename "$result" .trs)/"
+    done >>"$skips"
 }
 
-# make_tests TARGET [MAKE_ARGUMENT...]: for a target that leaves a .trs file for each test.
-make_tests() {
+# tests_run LOG COMMAND...: for a command that leaves a .trs file for each test below the current directory.
+tests_run() {
     local status=0
     tests_forget .
-    quietly "$1.log" make -s -k "$@" || status=1
+    quietly "$@" || status=1
     skips_record .
-    { tests_times . && times_in <"$1.log"; } >>"$times"
+    { tests_times . && times_in <"$1"; } >>"$times"
     tests_count . | counts_report $status | counts_in >>"$counts"
+}
+
+make_tests() { # TARGET [MAKE_ARGUMENT...]
+    tests_run "$1.log" make -s -k "$@"
 }
 
 # reporting LOG COMMAND...: for a command that ends with "N passed, N failed, N skipped".
@@ -109,6 +115,12 @@ reporting() {
 
 make_reporting() { # TARGET [MAKE_ARGUMENT...]
     reporting "$1.log" make -s "$@"
+}
+
+# checks_except TEST...: prints a make expression for the tests of `make check`, without these, the simulators and the
+# repository checks.
+checks_except() {
+    echo "\$(filter-out $* ${simulators[*]} ${repository_checks[*]},\$(check_PROGRAMS) \$(dist_check_SCRIPTS))"
 }
 
 # integration_except NAME...: prints a make expression for the names of all other integration tests.
@@ -170,8 +182,7 @@ stage_check() {
 # The tests of `make check` and the integration tests that the earlier stages leave out.
 stage_check-rest() {
     gcc_build check TESTS= || return 1
-    make_tests check -j$((2 * jobs)) \
-        TESTS="\$(filter-out \$(QUICK_TESTS) ${repository_checks[*]},\$(check_PROGRAMS) \$(dist_check_SCRIPTS))"
+    make_tests check -j$((4 * jobs)) TESTS="$(checks_except "\$(QUICK_TESTS)")"
     make_tests check-integration ONLY="$(integration_except "\$(FEATURE_RUNS)" "${slow_runs[@]}")"
 }
 
@@ -179,15 +190,15 @@ stage_asan-build() {
     as_one_test asan_build check TESTS=
 }
 
-# The repository checks do not depend on the build.
 stage_asan-unit() {
-    local left_out="${simulators[*]} tests/sim/short_runs.sh ${repository_checks[*]}"
-    asan_build check TESTS= &&
-        make_tests check -j$((2 * jobs)) TESTS="\$(filter-out $left_out,\$(check_PROGRAMS) \$(dist_check_SCRIPTS))"
+    asan_build check TESTS= && make_tests check -j$((2 * jobs)) TESTS="$(checks_except tests/sim/short_runs.sh)"
 }
 
+# It runs beside asan-unit, so it keeps its results out of the build directory.
 stage_asan() {
-    asan_build all && make_tests check-integration JOBS=$sanitized_jobs ONLY="${asan_malformed_runs[*]}"
+    asan_build all && mkdir "$tmp/asan" && cd "$tmp/asan" || return 1
+    RK_BUILD=$source/build-asan JOBS=$sanitized_jobs \
+        tests_run asan.log "$source/tests/integration/run" "${asan_malformed_runs[@]}"
 }
 
 stage_faults() {
