@@ -82,8 +82,8 @@ toolchain_require() {
 toolchain_check() {
     case $1 in
     c)
-        case $(${CC:-gcc} --version 2>/dev/null) in
-        *'clang version'*) toolchain_require clang 22 https://apt.llvm.org/ ${CC:-gcc} -dumpversion ;;
+        case ${CC:-}:$(${CC:-gcc} --version 2>/dev/null) in
+        *clang*) toolchain_require clang 22 https://apt.llvm.org/ ${CC:-gcc} -dumpversion ;;
         *) toolchain_require GCC 16 https://gcc.gnu.org/install/ ${CC:-gcc} -dumpversion ;;
         esac
         ;;
