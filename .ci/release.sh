@@ -50,14 +50,14 @@ stage_coverage() {
 
 # ---- Stages that run only by name, because they need an idle machine and a reader ----
 
-# Builds the previous release like the stage `lto` builds this one.
+# Builds the previous release like the stage `lto` builds this one. scripts/build-release.sh explains the flag.
 baseline_build() {
     local release
     release=$(grep -oEm 1 '[0-9a-f]{40}' "$source/tests/releases.txt")
     local source=$tmp/baseline
     mkdir -p "$source" && git --git-dir="$RK_GIT_DIR" archive "$release" | tar -xC "$source" &&
         quietly "$source/autoreconf.log" autoreconf -fi "$source" &&
-        configure_in "$source/build" --enable-lto && build raftkvd raftkv
+        configure_in "$source/build" --enable-lto CC='gcc -fzero-init-padding-bits=unions' && build raftkvd raftkv
 }
 
 stage_benchmarks() {
