@@ -1,6 +1,6 @@
 #!/bin/bash
 # full.sh -- the stages that `.ci/run full` adds to the default ones. They follow the conventions of stages.sh.
-declare tmp source jobs sanitized_jobs is_release
+declare tmp source jobs sanitized_jobs acl_model is_release
 declare -a slow_runs asan_malformed_runs simulators
 
 # Integration tests in which all threads of a node interact, for ThreadSanitizer.
@@ -75,6 +75,10 @@ stage_generators() {
     gcc_build all && make_reporting check-generators
 }
 
+stage_ui-all() {
+    gcc_build all && make_reporting check-ui
+}
+
 stage_site() {
     gcc_build all && make_reporting check-site
 }
@@ -105,8 +109,8 @@ stage_lto() {
 
 # One small world runs all the code of the search.
 stage_asan-rest() {
-    asan_build all "${simulators[@]}" || return 1
-    RK_WORLDS=1 make_tests check-programs -j"$jobs" ONLY="${simulators[*]}"
+    asan_build all "${simulators[@]}" "$acl_model" || return 1
+    RK_WORLDS=1 make_tests check-programs -j"$jobs" ONLY="${simulators[*]} $acl_model"
     make_tests check-integration JOBS="$sanitized_jobs" ONLY="$(integration_except "${asan_malformed_runs[@]}")"
 }
 

@@ -16,12 +16,14 @@ slow_runs=(
     secured_cluster_changes_versions rolling_upgrade_fails_no_request new_level_excludes_the_previous_release
     rollouts_survive_the_upgrade wrapper_follows_the_upgrade released_clients_keep_working
     stock_clients_keep_their_recipes
-    # They take more than 60 s.
+    # They take more than 50 s beside the others.
     rollouts_outlive_killed_leaders recipes_protect_real_programs programs_are_supervised
     doctor_checks_a_secured_cluster sessions_are_shared tls_comes_without_a_failed_write
     traffic_reveals_bad_changes consul_is_migrated data_of_every_release_opens golden_directory_opens
     balancers_outlast_the_cluster proxy_answers_dns contract_holds_through_the_proxy proxy_stands_for_its_machine
     doctor_checks_data_and_apps doctor_names_sick_members programs_run_as_apps restore_harms_nothing_else
+    app_commands_work rollouts_explain_and_step_back nodes_look_after_themselves rebuild_serves_only_the_backup
+    rollouts_are_controlled snapshot_goes_on_after_kills setup_refuses_bad_input repeated_invitations_keep_tokens
 )
 
 # The integration tests that send malformed requests or give the programs malformed files. Every change must pass them
@@ -35,10 +37,11 @@ asan_malformed_runs=(
 
 # The programs of `make check` that only `.ci/run full` runs with all their seeds. scripts/check.sh runs a few.
 simulators=(tests/sim/{node/raftkv-sim-node,raftkv-small-worlds,raftkv-sim,rollouts/raftkv-sim-rollouts})
+acl_model=tests/unit/test_acl_model # a simulator too, but so short that scripts/check.sh runs it whole
 
 # The tests of `make check` that belong to the stages `lint` and `repository`.
 linters=(scripts/check-format scripts/check-shell)
-repository_checks=('scripts/%' tests/mutants/check tests/bench/check-page tests/ui/size.sh)
+repository_checks=('scripts/%' 'tests/scripts/%' tests/mutants/check tests/bench/check-page tests/ui/size.sh)
 
 # ---- Builds. Each function enters its build directory and reuses what an earlier stage built there. ----
 
@@ -191,7 +194,7 @@ stage_asan-build() {
 }
 
 stage_asan-unit() {
-    asan_build check TESTS= && make_tests check -j$((2 * jobs)) TESTS="$(checks_except tests/sim/short_runs.sh)"
+    asan_build check TESTS= && make_tests check -j$((2 * jobs)) TESTS="$(checks_except tests/sim/short_runs.sh $acl_model)"
 }
 
 # It runs beside asan-unit, so it keeps its results out of the build directory.
@@ -211,6 +214,7 @@ stage_libraries() {
     gcc_build all && make_reporting check-libraries
 }
 
+# The first users' pages, and those that guard secrets. The stage ui-all has all suites.
 stage_ui() {
-    gcc_build all && make_reporting check-ui
+    gcc_build all && make_reporting check-ui SUITES='safety keys services tokens sign_out secrets rollouts'
 }
