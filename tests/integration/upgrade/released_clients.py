@@ -57,7 +57,7 @@ def running(name, command, **environment):
     try:
         yield lambda: output.read_text().split()
     finally:
-        if command[0] == RAFTKV:  # the drivers stop at the end of their input
+        if RAFTKV in command:  # the drivers stop at the end of their input
             process.terminate()
         process.communicate(timeout=TIMEOUT_S)
 
