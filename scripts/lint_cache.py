@@ -66,8 +66,10 @@ class ClangTidy(Linter):
         commands = [{"directory": os.getcwd(), "file": name, "arguments": [*words, name, "-o", f"{name}.o"]}
                     for name in map(str, files)]
         scanner = [str(self.program.with_name("clang-scan-deps")), "--compilation-database=/dev/stdin"]
-        output = subprocess.run(scanner, input=json.dumps(commands), text=True, capture_output=True).stdout
-        rules = (rule.partition(": ") for rule in output.replace("\\\n", " ").splitlines())
+        scan = subprocess.run(scanner, input=json.dumps(commands), text=True, capture_output=True)
+        if scan.returncode != 0:
+            print(f"lint_cache.py: some passes cannot be recorded:\n{scan.stderr}", file=sys.stderr)
+        rules = (rule.partition(": ") for rule in scan.stdout.replace("\\\n", " ").splitlines())
         return {Path(target.removesuffix(".o")): [*map(Path, names.split())] for target, _, names in rules}
 
     def command(self, file: Path) -> list[str]:
