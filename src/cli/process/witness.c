@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -14,16 +15,21 @@ enum { LATE_MS = 20 }; /* systemd signals the main process before the others */
 void witness_start(struct witness *witness)
 {
     int ends[2];
+    char name[16] = "";
 
     if (pipe2(ends, O_CLOEXEC) != 0) {
         return;
     }
+    /* On a busy machine, the child may wait long before it runs cat. It must not have our name meanwhile. */
+    (void)prctl(PR_GET_NAME, name);
+    (void)prctl(PR_SET_NAME, "cat");
     const pid_t pid = fork();
     if (pid == 0) {
         (void)dup2(ends[0], STDIN_FILENO);
         (void)execle("/bin/cat", "cat", (char *)NULL, (char *[]){NULL});
         _exit(1);
     }
+    (void)prctl(PR_SET_NAME, name);
     (void)close(ends[0]);
     if (pid < 0) {
         (void)close(ends[1]);

@@ -47,6 +47,10 @@ must kv delete plain
 
 note "signals"
 python3 "$(dirname "$0")/signalling.py" "$WORK" || fail "a signal was lost or repeated"
+if [ "$SLOW" = 1 ]; then # a sanitizer must be loaded first
+    LD_PRELOAD=$(realpath -e "$RK_BUILD/tests/integration/cli/slow_exec.so") python3 "$HERE/signalling.py" "$WORK" ||
+        fail "a signal was lost or repeated on a slow machine"
+fi
 
 note "a child of another user"
 if setpriv --bounding-set=-kill setpriv --reuid=65534 true 2>/dev/null; then

@@ -1,6 +1,7 @@
 """A supervised command gets each signal exactly once, however it was sent.
 
 The argument is a folder for the test's files."""
+import faulthandler
 import os
 import pty
 import signal
@@ -62,7 +63,7 @@ def check(words, leaves_group):
     os.remove(path)
 
 
-signal.alarm(120)
+faulthandler.dump_traceback_later(120, exit=True)
 for leaves in False, True:
     check(["lock", f"signals-{leaves}"], leaves)
     check(["service", "run", "signals", "--port", "1"], leaves)
