@@ -113,7 +113,7 @@ holder() {
 # `go`. The TTL is short enough that the session needs renewals between the restarts.
 contender_start() { # NAME MACHINE [FLAG...]
     # shellcheck disable=SC2016 # the command expands these
-    RAFTKV_CLIENT_ENV=$WORK/$2/client.env raftkv lock "${@:3}" --ttl $((15 * SLOW))s jobs/lock -- \
+    RAFTKV_CLIENT_ENV=$WORK/$2/client.env raftkv lock "${@:3}" --ttl "$(scaled 15)s" jobs/lock -- \
         sh -c 'echo "begin $0 $RAFTKV_FENCE" >>turns; read -r line <go; echo "end $0" >>turns' "$1" 2>>"$1.err" &
     contenders[$1]=$!
     CHILDREN+=("$!")
