@@ -60,7 +60,7 @@ name_runs() {
         echo "check-programs ONLY=$program"
     elif [ -n "$script" ]; then
         echo "check TESTS=$script" # builds all test programs, because a script may run one
-    elif find ../tests/integration -mindepth 2 -name '*.sh' -perm -u+x | grep -qE "integration/($1/|[^/]*/$1\.sh)"; then
+    elif find ../tests/integration -mindepth 2 -type f -perm -u+x | grep -qE "integration/($1/|[^/]*/$1\.(sh|py))"; then
         echo "check-integration ONLY=$1"
     elif ../scripts/make-help .. | grep -o '^  check[^ ]*' | grep -qx "  $1"; then
         echo "$1"

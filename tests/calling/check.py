@@ -17,13 +17,15 @@ import time
 import unittest
 from pathlib import Path
 
-from harness.cases import cases_in, check, run_cases, same, setting
+from harness.cases import cases_in, check, run_cases, same
 from harness.client import try_request
+from harness.machines import Machine
 from harness.processes import UNPRIVILEGED
 from harness.waiting import pause, wait_for
 from programs import BUILDERS
 
 UNSHARE = ["unshare", "--net", "--pid", "--mount-proc", "--kill-child"]
+MACHINES = []  # keeps their namespaces
 
 
 def sh(command):
@@ -52,16 +54,10 @@ class Member:
 
 def machine_join(number: int, service: str, flags: str = "") -> str:
     """Returns the prefix that runs a command on the new machine, whose host name is m`number`."""
-    pid = subprocess.Popen(["unshare", "--net", "--uts", "tail", "-f", "/dev/null"]).pid
-    wait_for("the machine", lambda: Path(f"/proc/{pid}/comm").read_text() == "tail\n")
-    on = f"nsenter -t {pid} -n -u"
-    sh(f"""ip link add m{number} up master switch type veth peer name eth0 netns {pid}
-        {on} hostname m{number}
-        {on} ip link set lo up
-        {on} ip link set eth0 up
-        {on} ip address add 10.0.0.{number}/24 dev eth0
-        raftkv cluster invite --service {service} {flags} --dir n1 |
-            {on} {UNPRIVILEGED} raftkv cluster join --dir m{number}""")
+    MACHINES.append(Machine(f"m{number}").plug("switch", f"10.0.0.{number}"))
+    on = MACHINES[-1].prefix()
+    sh(f"""raftkv cluster invite --service {service} {flags} --dir n1 |
+           {on} {UNPRIVILEGED} raftkv cluster join --dir m{number}""")
     return on
 
 
@@ -280,8 +276,8 @@ def main():
     if options.commands:
         os.environ["PATH"] = f"{options.build}:{os.environ['PATH']}"
         os.chdir(options.folder)
-        cases = [case for case in cases_in(globals()) if setting("CASE", "") in case.__name__
-                 and (options.outage >= 60 or not case.__name__.startswith("test_slow_"))]
+        cases = [case for case in cases_in(globals())
+                 if options.outage >= 60 or not case.__name__.startswith("test_slow_")]
         run_cases(cases, World(options.commands, options.outage))
     elif subprocess.run([*UNSHARE, "true"]).returncode != 0:
         print("SKIP: cannot create namespaces\n0 passed, 0 failed, 1 skipped")

@@ -250,6 +250,17 @@ cluster_use_tls() {
     export CURL_CA_BUNDLE=$WORK/ca.pem RAFTKV_CA=$WORK/ca.pem
 }
 
+# python_run FILE: runs a Python file that starts its own nodes, in WORK. harness.build tells it the programs.
+python_run() {
+    local build
+    build=$(realpath "$RK_BUILD")
+    env -C "$WORK" RK_BUILD="$build" RAFTKVD="$(realpath "$RAFTKVD")" PATH="$build:$PATH:/usr/sbin" TMPDIR="$WORK" \
+        RK_TEST_FLAGS="--http-threads 2 ${TEST_FLAGS[*]}" python3 "$(realpath "$1")" &
+    CHILDREN+=($!)
+    wait $! || fail "${1##*/}"
+    unset 'CHILDREN[-1]'
+}
+
 # tls_run NAME [WORD...]: tests/tls/NAME.py, which starts its own nodes; they end with it.
 tls_run() {
     env -C "$WORK" python3 -B "$TESTS_DIR/tls/$1.py" \

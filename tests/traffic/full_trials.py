@@ -1,4 +1,4 @@
-"""The cases of `make check-traffic`. Usage: full_trials.py RAFTKVD [CASE...]"""
+"""The cases of `make check-traffic`."""
 import shutil
 import subprocess
 from pathlib import Path

@@ -1,4 +1,4 @@
-"""The cases of traffic_reveals_bad_changes.sh. Usage: quick_trials.py RAFTKVD [CASE...]"""
+"""The cases of traffic_reveals_bad_changes.sh."""
 import http.server
 import socket
 import sys

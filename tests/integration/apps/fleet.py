@@ -7,10 +7,10 @@ import os
 import re
 import signal
 import subprocess
-import sys
 import time
 from pathlib import Path
 
+from harness.build import RAFTKVD, TEST_FLAGS
 from harness.cases import check, same
 from harness.client import try_request
 from harness.cluster import Cluster
@@ -173,9 +173,9 @@ class Fleet:
 
 
 def run_scenarios(scenarios, copies, nodes=3, command=wrapped_program):
-    """Runs the scenarios on one fleet until one fails. sys.argv has the server program and its flags."""
+    """Runs the scenarios on one fleet until one fails."""
     Path("starts").touch()
-    with Cluster(sys.argv[1], nodes, sys.argv[2:], os.getcwd()) as cluster:
+    with Cluster(RAFTKVD, nodes, TEST_FLAGS, os.getcwd()) as cluster:
         fleet = Fleet(cluster, command)
         try:
             cluster.wait_for_catalog()

@@ -1,4 +1,4 @@
-"""Runs the recipes of docs/guides/programs.md with real programs. Usage: recipes.py RAFTKVD [CASE...]"""
+"""Runs the recipes of docs/guides/programs.md with real programs."""
 import concurrent.futures
 import contextlib
 import http.client

@@ -7,6 +7,5 @@ for program in nginx gunicorn redis-server; do
     command -v $program >/dev/null || skip "$program is not installed"
 done
 
-PATH=$(realpath "$RK_BUILD"):$PATH
-TMPDIR=$WORK python3 -B "$HERE/recipes.py" "$RAFTKVD" "$@" || fail "recipes.py"
+python_run "$HERE/recipes.py"
 finish

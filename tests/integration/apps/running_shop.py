@@ -6,12 +6,12 @@ import subprocess
 import sys
 from pathlib import Path
 
+from harness.build import RAFTKVD
 from harness.cases import check, same
 from harness.cluster import Node
 from harness.processes import free_port
 from harness.waiting import wait_for, wait_for_value
 
-RAFTKVD = os.path.abspath(sys.argv[1])
 PROGRAM = [sys.executable, "-BS", str(Path(__file__).resolve().with_name("running_program.py"))]
 
 

@@ -3,7 +3,6 @@
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
 
-PATH=$(realpath "$RK_BUILD"):$PATH
 PYTHONPATH+=:$HERE
-TMPDIR=$WORK python3 -B "$TESTS_DIR/traffic/quick_trials.py" "$RAFTKVD" "$@" || fail "quick_trials.py"
+python_run "$TESTS_DIR/traffic/quick_trials.py"
 finish

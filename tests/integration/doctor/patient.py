@@ -4,14 +4,21 @@ import os
 import re
 import shlex
 import subprocess
+import sys
 import unittest
+from pathlib import Path
 
+from harness.build import BUILD, RAFTKV, RAFTKVD
 from harness.cases import check, same
 from harness.cluster import Cluster
+from harness.processes import is_sanitized
 from harness.waiting import wait_for
-from world import Shim
 
-RAFTKVD, RAFTKV, SHIM = (os.environ[name] for name in ("RAFTKVD", "RAFTKV", "SHIM"))
+sys.path.append(str(Path(__file__).resolve().parents[1] / "faults"))
+from world import Shim  # noqa: E402
+
+# A sanitizer must be loaded before any other library.
+SHIM = "" if is_sanitized(RAFTKVD) else f"{BUILD}/tests/integration/faults/shim.so"
 FLAGS = ["--election-timeout", "2s", "--heartbeat-interval", "100ms", "--busy-poll", "off",
          "--http-threads", "2"]
 

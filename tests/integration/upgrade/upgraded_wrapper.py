@@ -1,7 +1,7 @@
-"""The cases of wrapper_follows_the_upgrade.sh. Usage: upgraded_wrapper.py OLD_RAFTKVD [CASE...]"""
+"""The cases of wrapper_follows_the_upgrade.sh. RAFTKVD is the previous release."""
 import os
 
-import running
+import programs_run_as_apps as today
 from harness.cases import same
 from request_log import RequestLog
 from running import PAUSED, PROBE, run_all
@@ -9,12 +9,12 @@ from running_shop import Shop, expect, expect_events, expect_text, stop
 
 OLD_LEVEL = int(os.environ["OLD_LEVEL"])
 SHARED_CASES = [
-    running.test_instance_leaves_discovery_before_the_program_stops,
-    running.test_validator_rejects_without_revealing_settings,
-    running.test_report_is_repeated_after_a_restore,
-    running.test_candidate_is_never_cached_and_a_late_exit_rejects_it,
-    running.test_candidate_of_a_killed_wrapper_is_rejected,
-    running.test_no_restart_leaves_the_instance_critical,
+    today.test_instance_leaves_discovery_before_the_program_stops,
+    today.test_validator_rejects_without_revealing_settings,
+    today.test_report_is_repeated_after_a_restore,
+    today.test_candidate_is_never_cached_and_a_late_exit_rejects_it,
+    today.test_candidate_of_a_killed_wrapper_is_rejected,
+    today.test_no_restart_leaves_the_instance_critical,
 ]
 
 

@@ -7,7 +7,6 @@
 
 export OLD_RELEASE OLD_LEVEL NEW_RAFTKVD
 NEW_RAFTKVD=$(realpath "$RAFTKVD")
-PATH=$(realpath "$RK_BUILD"):$PATH
 PYTHONPATH+=:$HERE/../apps
-TMPDIR=$WORK python3 -B "$HERE/upgraded_wrapper.py" "$OLD_RAFTKVD" "$@" || fail "upgraded_wrapper.py"
+RAFTKVD=$OLD_RAFTKVD python_run "$HERE/upgraded_wrapper.py"
 finish

@@ -30,7 +30,9 @@ def setting(name, default):
 
 
 def cases_in(namespace):
-    return [case for name, case in namespace.items() if name.startswith("test_")]
+    """CASE in the environment selects cases by a part of their names."""
+    part = setting("CASE", "")
+    return [case for name, case in namespace.items() if name.startswith("test_") and part in name]
 
 
 def run_cases(cases, *arguments):

@@ -1,4 +1,4 @@
-/* The quotas of folders in the state machine. tests/integration/kv/quotas.py covers reverts, queues and restores. */
+/* The quotas of folders in the state machine. The integration test quotas_limit_folders covers reverts, queues and restores. */
 #include "base/array.h"
 #include "base/prng.h"
 #include "registry/registry.h"

@@ -2,20 +2,15 @@
 
 The router silently drops what it cannot deliver. Nothing uses ARP, because all namespaces share one small
 table of neighbours, which many trials at once would fill."""
-import contextlib
-import ctypes
 import itertools
 import os
-import socket
 import subprocess
 from pathlib import Path
 
-from harness.cases import check
+from harness import machines
 from harness.cluster import Cluster, Node
 from harness.proxy import Proxy
 
-LIBC = ctypes.CDLL(None)
-NAMESPACES = {"net": 0x40000000, "uts": 0x04000000}
 ROUTER, ROUTER_MAC, MACHINE_MAC = "10.0.255.254", "02:00:00:00:00:01", "02:00:00:00:00:02"
 MEMBERS = [f"10.0.0.{number}:8500" for number in (1, 2, 3)]
 ADDRESSES = (f"10.0.{number // 250}.{number % 250 + 1}" for number in itertools.count())
@@ -31,42 +26,22 @@ def router_start():
         Path("/proc/sys/net/ipv4", name).write_text("1")
 
 
-def namespaces_open():
-    return [open(f"/proc/self/ns/{kind}", "rb") for kind in NAMESPACES]
-
-
-def namespaces_enter(files):
-    check(all(LIBC.setns(file.fileno(), 0) == 0 for file in files), "cannot enter a namespace")
-
-
-class Machine:
+class Machine(machines.Machine):
     """`label` is unique. `name` is the host name and the proxy's name, which a clone shares.
     The `kind` is plain, proxy, or local for a proxy that runs the checks."""
 
     def __init__(self, label, name, raftkv=None, kind="plain"):
-        self.label, self.name, self.raftkv, self.kind = label, name, raftkv, kind
+        super().__init__(name)
+        self.label, self.raftkv, self.kind = label, raftkv, kind
         self.has_proxy = kind != "plain"
         self.address, self.disk, self.proxy = next(ADDRESSES), Path(label).absolute(), None
-        self.is_on, self.is_online, self.namespaces = False, False, []
+        self.is_on, self.is_online = False, False
         self.disk.mkdir()
 
-    @contextlib.contextmanager
-    def entered(self):
-        """The sockets and processes that the block creates belong to the machine."""
-        home = namespaces_open()
-        try:
-            namespaces_enter(self.namespaces)
-            yield
-        finally:
-            namespaces_enter(home)
-
     def boot(self):
-        with self.entered():
-            check(LIBC.unshare(sum(NAMESPACES.values())) == 0, "cannot create a namespace")
-            self.namespaces = namespaces_open()
-            socket.sethostname(self.name)
+        super().boot()
         ip(f"link add {self.label} address {ROUTER_MAC} up type veth peer name eth0 address {MACHINE_MAC} "
-           f"netns /proc/{os.getpid()}/fd/{self.namespaces[0].fileno()}")
+           f"netns {self.path('net')}")
         self.is_on = True
         self.configure()
         if self.has_proxy:
@@ -81,7 +56,7 @@ class Machine:
     def configure(self):
         self.connect()
         with self.entered():
-            ip("link set lo up", "link set eth0 up", "address flush dev eth0",
+            ip("link set eth0 up", "address flush dev eth0",
                f"address add {self.address} dev eth0", f"route replace default via {ROUTER} dev eth0 onlink",
                f"neighbour replace {ROUTER} lladdr {ROUTER_MAC} dev eth0")
 
@@ -104,7 +79,7 @@ class Machine:
     def halt(self):
         """The link goes first, so that no peer sees a connection close."""
         ip(f"link delete {self.label}")
-        self.is_on, self.is_online, self.namespaces = False, False, []
+        self.is_on, self.is_online, self.namespaces = False, False, {}
         if self.proxy:
             self.proxy.check_alive()
             self.proxy.kill()
