@@ -1,7 +1,7 @@
 #!/bin/bash
 # full.sh -- the stages that `.ci/run full` adds to the default ones. They follow the conventions of stages.sh.
-declare tmp source jobs sanitized_jobs acl_model is_release
-declare -a slow_runs asan_malformed_runs simulators
+declare tmp source jobs sanitized_jobs is_release
+declare -a slow_runs asan_malformed_runs asan_slow_units simulators
 
 # Integration tests in which all threads of a node interact, for ThreadSanitizer.
 tsan_runs=(
@@ -109,8 +109,8 @@ stage_lto() {
 
 # One small world runs all the code of the search.
 stage_asan-rest() {
-    asan_build all "${simulators[@]}" "$acl_model" || return 1
-    RK_WORLDS=1 make_tests check-programs -j"$jobs" ONLY="${simulators[*]} $acl_model"
+    asan_build all "${simulators[@]}" "${asan_slow_units[@]}" || return 1
+    RK_WORLDS=1 make_tests check-programs -j$((2 * jobs)) ONLY="${simulators[*]} ${asan_slow_units[*]}"
     make_tests check-integration JOBS="$sanitized_jobs" ONLY="$(integration_except "${asan_malformed_runs[@]}")"
 }
 

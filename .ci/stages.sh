@@ -37,7 +37,10 @@ asan_malformed_runs=(
 
 # The programs of `make check` that only `.ci/run full` runs with all their seeds. scripts/check.sh runs a few.
 simulators=(tests/sim/{node/raftkv-sim-node,raftkv-small-worlds,raftkv-sim,rollouts/raftkv-sim-rollouts})
-acl_model=tests/unit/test_acl_model # a simulator too, but so short that scripts/check.sh runs it whole
+
+# The unit tests that only `.ci/run full` repeats under AddressSanitizer. They take longest there, and spend that time on
+# models and whole programs, not on parsing.
+asan_slow_units=(tests/unit/test_acl_model tests/unit/{apps,cli,secured,statemachine,whole_node,wrapper}_tests)
 
 # The tests of `make check` that belong to the stages `lint` and `repository`.
 linters=(scripts/check-format scripts/check-shell)
@@ -194,7 +197,8 @@ stage_asan-build() {
 }
 
 stage_asan-unit() {
-    asan_build check TESTS= && make_tests check -j$((2 * jobs)) TESTS="$(checks_except tests/sim/short_runs.sh $acl_model)"
+    asan_build check TESTS= &&
+        make_tests check -j$((2 * jobs)) TESTS="$(checks_except tests/sim/short_runs.sh "${asan_slow_units[@]}")"
 }
 
 # It runs beside asan-unit, so it keeps its results out of the build directory.
