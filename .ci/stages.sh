@@ -38,9 +38,8 @@ asan_malformed_runs=(
 # The programs of `make check` that only `.ci/run full` runs with all their seeds. scripts/check.sh runs a few.
 simulators=(tests/sim/{node/raftkv-sim-node,raftkv-small-worlds,raftkv-sim,rollouts/raftkv-sim-rollouts})
 
-# The unit tests that only `.ci/run full` repeats under AddressSanitizer. They take longest there, and spend that time on
-# models and whole programs, not on parsing.
-asan_slow_units=(tests/unit/test_acl_model tests/unit/{apps,cli,secured,statemachine,whole_node,wrapper}_tests)
+# The unit tests that only `.ci/run full` repeats under AddressSanitizer. They run models or whole programs, which is slow there.
+asan_slow_units=(tests/unit/test_acl_model tests/unit/{apps,cli,secured,whole_node,wrapper}_tests)
 
 # The tests of `make check` that belong to the stages `lint` and `repository`.
 linters=(scripts/check-format scripts/check-shell)

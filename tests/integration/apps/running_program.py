@@ -1,4 +1,4 @@
-"""The program of running.py. Usage: running_program.py PORT [client]
+"""The program of running_shop.py. Usage: running_program.py PORT [client]
 
 It appends what happens to the file `events`. The setting `v` names a version, and files steer the program:
 it exits with the status in crash-V, does not listen while deaf-V exists

@@ -1,4 +1,4 @@
-"""The fixture of running.py: a node, an app and its wrappers."""
+"""The fixture for tests of `raftkv app run`: a node, an app and its wrappers."""
 import json
 import os
 import shutil

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Deletes, renames, purges and puts either do what they appear to do, or change nothing. Each has a node of
-its own, with ACLs."""
+"""Deletes, renames, purges and puts either do what they appear to do, or change nothing. Each case has a node
+of its own, with ACLs."""
 import contextlib
 import json
 import os

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""raftkv doctor finds a secured cluster healthy, names its weaknesses, and respects ACLs. A cluster with TLS,
-ACLs that deny by default, and encryption."""
+"""raftkv doctor finds a secured cluster healthy, names its weaknesses, and respects ACLs. The cluster has
+TLS, ACLs that deny by default, and encryption."""
 import json
 import os
 import shutil

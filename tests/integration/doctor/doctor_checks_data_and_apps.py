@@ -1,6 +1,5 @@
 #!/usr/bin/env python3
-"""raftkv doctor on single nodes: open ports, backups, the size of the data, clients and apps. Findings that
-need only one node."""
+"""raftkv doctor on single nodes: open ports, backups, the size of the data, clients and apps."""
 import json
 import re
 import shutil

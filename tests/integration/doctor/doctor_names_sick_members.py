@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""raftkv doctor, top and status name the faults of members, disks, links and clocks. Faults of the members of
-a cluster of three. The peer port of n3 is behind a proxy."""
+"""raftkv doctor, top and status name the faults of members, disks, links and clocks. The cluster has three
+members, and the peer port of n3 is behind a proxy."""
 import gzip
 import itertools
 import shutil

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Nodes keep their own backups and limit their logs, and raftkv doctor names what would prevent a failover or
-a restore. Backups and logs that nodes manage, and faults that stay hidden until a member is lost."""
+a restore."""
 import contextlib
 import os
 import re

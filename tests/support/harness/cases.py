@@ -32,7 +32,8 @@ def setting(name, default):
 def cases_in(namespace):
     """CASE in the environment selects cases by a part of their names."""
     part = setting("CASE", "")
-    return [case for name, case in namespace.items() if name.startswith("test_") and part in name]
+    cases = [case for name, case in namespace.items() if name.startswith("test_") and part in name]
+    return cases or sys.exit(f"no case has {part!r} in its name")
 
 
 def run_cases(cases, *arguments):

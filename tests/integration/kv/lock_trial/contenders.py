@@ -238,7 +238,7 @@ class Contenders:
 
 def power_off(machine):
     """Kills the machine's processes after its link is gone, so that no peer notices."""
-    namespace = os.fstat(machine.namespaces[0].fileno()).st_ino
+    namespace = os.fstat(machine.namespaces["net"].fileno()).st_ino
     machine.halt()
     for process in Path("/proc").glob("[0-9]*"):  # the trial has its own process namespace
         with contextlib.suppress(OSError):
