@@ -254,6 +254,9 @@ cluster_use_tls() {
 python_run() {
     local build
     build=$(realpath "$RK_BUILD")
+    if grep -q '^def test_' "$1" && ! grep -qE 'cases_in\(|run_all\(' "$1"; then
+        fail "${1##*/} does not run its cases: end it with run_cases(cases_in(globals()))"
+    fi
     env -C "$WORK" RK_BUILD="$build" RAFTKVD="$(realpath "$RAFTKVD")" PATH="$build:$PATH:/usr/sbin" TMPDIR="$WORK" \
         RK_TEST_FLAGS="--http-threads 2 ${TEST_FLAGS[*]}" python3 "$(realpath "$1")" &
     CHILDREN+=($!)

@@ -259,7 +259,7 @@ def test_a_reboot_brings_back_only_what_listens_again() -> None:
     with World() as world:
         before = Machine(world, 20, "state").start()
         before.register("dead", Port=8080)
-        before.register("dead-by-name", Port=8082, Address=socket.gethostname())
+        before.register("dead-by-name", Port=8082, Address=before.name)
         before.register("runs", Port=8081)
         before.proxy.kill()
         world.put("catalog/deregister", {"Node": "m"})

@@ -13,7 +13,7 @@ import tempfile
 import threading
 from pathlib import Path
 
-from .cases import Failure, check
+from .cases import Failure, check, setting
 from .client import TIMEOUT_S, try_request
 from .processes import HOST, UNPRIVILEGED, free_port
 from .waiting import DEADLINE_FACTOR, wait_for
@@ -125,7 +125,8 @@ class Cluster:
 
     def __init__(self, program, count=3, flags=(), directory=None):
         self.program, self.flags, self.cleanup = program, list(flags), contextlib.ExitStack()
-        self.directory = directory or self.cleanup.enter_context(tempfile.TemporaryDirectory("-raftkv"))
+        self.directory = directory or self.cleanup.enter_context(
+            tempfile.TemporaryDirectory("-raftkv", delete=not setting("RK_KEEP", "")))
         self.nodes = [self.make_node(number) for number in range(1, count + 1)]
         self.initial = ",".join(f"{node.name}={node.peer}" for node in self.nodes)
         for node in self.nodes:
@@ -142,8 +143,11 @@ class Cluster:
             on_failure.pop_all()
         return self
 
-    def __exit__(self, *_):
+    def __exit__(self, _kind, error, _traceback):
         with contextlib.closing(self):
+            if isinstance(error, Exception):
+                for node in self.running():
+                    error.add_note(f"--- the end of {node.name}.log\n{node.log()[-1500:]}")
             self.check_alive()
 
     def start(self, seconds=90):
