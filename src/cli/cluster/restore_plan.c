@@ -1,5 +1,6 @@
 #include "cli/cluster/restore_plan.h"
 
+#include "base/feature_levels.h"
 #include "base/net/http_status.h"
 #include "cli/call.h"
 
@@ -21,6 +22,9 @@ enum cli_exit restore_plan_make(const struct cli *cli, const struct args *args,
     ret->keeps_services =
         args_has(args, ARGS_KEEP_SERVICES) ||
         (ret->is_own && !about->undoes_services && !args_has(args, ARGS_NO_KEEP_SERVICES));
+    if (ret->feature_level > 0 && ret->feature_level < RK_FEATURE_LEVEL_MIN) {
+        ret->keeps_services = false; /* feature-level-max can hold the previous release there */
+    }
     return has_answer ? CLI_DONE : CLI_INCOMPLETE;
 }
 

@@ -49,6 +49,12 @@ as '' 200 GET 3 'kv/before?history'
 [ "$(jq -r 'map(.Value | @base64d) | join(" ")' <<<"$BODY")" = "new $LOW_LEVEL" ] || fail "the history is $BODY"
 
 old_cluster_start 3 "$LOW_LEVEL"
+
+# At this level, a restore replaces the instances, and today's command must not promise otherwise.
+"${CLI[new]}" --addr "$(url 1)" snapshot save "$WORK/low.rkb" || fail "cannot save a backup"
+preview=$("${CLI[new]}" --addr "$(url 1)" snapshot restore "$WORK/low.rkb" --dry-run --json) || fail "no preview"
+jq -e '.keeps_services == false' <<<"$preview" >/dev/null || fail "the preview is $preview"
+
 writers_start "from-$LOW_LEVEL" 4 10
 leader_wait
 for i in $((LEADER % 3 + 1)) $(((LEADER + 1) % 3 + 1)) "$LEADER"; do
