@@ -1,6 +1,7 @@
 """Both libraries install as their READMEs say, without a network."""
 import os
 import shutil
+import subprocess
 import sys
 from pathlib import Path
 
@@ -28,6 +29,9 @@ def test_python_installs_from_a_checkout_and_from_git(world: World) -> None:
             "--target", target, origin)
         run(sys.executable, "-ES", "-c", "import raftkv.gunicorn; raftkv.start", cwd=target)
         check(Path(target, "raftkv/py.typed").exists(), "the package has no types")
+    old = subprocess.run([sys.executable, "-ES", "-c", "import sys; sys.hexversion = 0; import raftkv"],
+                         cwd="a", capture_output=True, text=True)
+    check("ImportError: raftkv needs Python 3.15" in old.stderr, f"an old Python gets: {old.stderr}")
 
 
 def test_go_installs_from_git(world: World) -> None:
