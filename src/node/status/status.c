@@ -293,7 +293,9 @@ static void copy_refusal(const struct transport *transport, struct node_view *vi
         const struct peer *peer = &transport->peers->items[i];
         if (peer_level_is_too_low(context, peer)) {
             peer_level_explain(context, peer, text, sizeof(text));
-            (void)snprintf(reason, size, "no leader is known, and member \"%s\" is refused: %s",
+            (void)snprintf(reason, size,
+                           "no leader is known, and member \"%s\" is refused: %s. If the others "
+                           "still serve, first downgrade this node",
                            peer->name, text);
             return;
         }
