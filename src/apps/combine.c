@@ -531,5 +531,6 @@ struct origin combine_locate(struct merger *merger, size_t offset)
                             .wanted_offset = offset};
 
     (void)document_write(&writer);
+    /* NOLINTNEXTLINE(clang-analyzer-core.StackAddressEscape): the origin does not refer to the budget */
     return writer.origin;
 }

@@ -183,8 +183,10 @@ static bool ecdsa_verifies(gnutls_pubkey_t key, const struct auth_algorithm *alg
     gnutls_datum_t der;
 
     if (signature->size != 2 * size ||
-        gnutls_encode_rs_value(&der, &(gnutls_datum_t){signature->data, size},
-                               &(gnutls_datum_t){signature->data + size, size}) < 0) {
+        gnutls_encode_rs_value(
+            &der, &(gnutls_datum_t){signature->data, size},
+            /* NOLINTNEXTLINE(clang-analyzer-core.NullPointerArithm): it has bytes */
+            &(gnutls_datum_t){signature->data + size, size}) < 0) {
         return false;
     }
     const int result = gnutls_pubkey_verify_data2(key, algorithm->sign, 0, data, &der);

@@ -117,7 +117,7 @@ bool key_spool_advance(struct key_spool *spool)
 {
     struct header header;
 
-    spool->has_current = spool->unread_count > 0;
+    spool->has_current = spool->file != NULL && spool->unread_count > 0;
     if (!spool->has_current) {
         return true;
     }

@@ -177,7 +177,7 @@ static void orders_read(struct watch *watch)
 
     if (size == (ssize_t)sizeof(order)) {
         order_take(watch, &order);
-    } else if (size == 0 || errno != EAGAIN) {
+    } else if (size >= 0 || errno != EAGAIN) {
         orders_end(watch);
     }
 }
@@ -268,7 +268,7 @@ static void descriptors_drop(void)
 {
     const int null = open("/dev/null", O_RDWR | O_CLOEXEC);
 
-    for (int fd = 0; fd <= STDERR_FILENO; fd++) {
+    for (int fd = 0; null >= 0 && fd <= STDERR_FILENO; fd++) {
         (void)dup2(null, fd);
     }
     for (int fd = STDERR_FILENO + 1; fd < OWN_FDS_MAX; fd++) {
