@@ -31,7 +31,7 @@ def test_python_installs_from_a_checkout_and_from_git(world: World) -> None:
         check(Path(target, "raftkv/py.typed").exists(), "the package has no types")
     old = subprocess.run([sys.executable, "-ES", "-c", "import sys; sys.hexversion = 0; import raftkv"],
                          cwd="a", capture_output=True, text=True)
-    check("ImportError: raftkv needs Python 3.15" in old.stderr, f"an old Python gets: {old.stderr}")
+    check("ImportError: RaftKV needs Python 3.15" in old.stderr, f"an old Python gets: {old.stderr}")
 
 
 def test_go_installs_from_git(world: World) -> None:

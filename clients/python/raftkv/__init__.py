@@ -8,7 +8,7 @@
 import sys
 
 if sys.hexversion < 0x030F0000:  # PYTHONPATH bypasses the check of pip
-    raise ImportError("raftkv needs Python 3.15; on an older Python, use the library of RaftKV 0.10.0")
+    raise ImportError("RaftKV needs Python 3.15; on an older Python, use the library of release 0.10.0")
 
 from ._calls import follow, follow_async, read, start, start_async
 from ._cluster import Cluster
