@@ -210,8 +210,8 @@ static const struct options_row rows[] = {
      .derived = "the highest level that this version supports",
      .example = "15",
      RANGE(RK_FEATURE_LEVEL_MIN, RK_FEATURE_LEVEL_MAX),
-     .below_min = "go back to the previous release, remove this setting from all members, and "
-                  "restart them one at a time",
+     .below_min = "remove this setting from all members, and restart them one at a time on the "
+                  "previous release",
      AT(feature_level_max),
      .help = "Highest feature level that this node reports as supported. The value 15 on any "
              "member holds the cluster at that level, which keeps the way back to 0.10.0 open. "
