@@ -150,7 +150,7 @@ struct key_file *key_file_read(const char *path, char *message, size_t message_s
         cause = line_parse(file, (struct rk_bytes){text.data + start, end - start});
         start = end + 1;
     }
-    if (cause == NULL && file->count > 0) {
+    if (fd >= 0 && cause == NULL && file->count > 0) {
         make_durable(fd, path);
         (void)close(fd);
         return file;

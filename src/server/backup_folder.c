@@ -83,6 +83,7 @@ static struct listing list(const struct backup_folder *folder, uint64_t except_m
         const uint64_t made_ms = time_of(folder, it->d_name);
         struct stat file;
         if (made_ms == 0 || made_ms == except_ms ||
+            /* NOLINTNEXTLINE(clang-analyzer-unix.StdCLibraryFunctions): dirfd() cannot fail here */
             fstatat(dirfd(entries), it->d_name, &file, 0) != 0) {
             continue;
         }
@@ -276,6 +277,7 @@ void backup_folder_sweep(const struct backup_folder *folder)
             fnmatch(UNDO_NAME "-????????T??????Z-*-" CLUSTER_PATTERN ".rkb", it->d_name, 0) != 0) {
             continue;
         }
+        /* NOLINTNEXTLINE(clang-analyzer-unix.StdCLibraryFunctions): dirfd() cannot fail here */
         const int fd = openat(dirfd(entries), it->d_name, O_RDONLY | O_CLOEXEC);
         if (fd < 0) {
             continue;
@@ -284,6 +286,7 @@ void backup_folder_sweep(const struct backup_folder *folder)
             is_draft || (fstat(fd, &file) == 0 &&
                          (uint64_t)file.st_mtime * 1000 + life_ms <= folder->about.made_ms);
         if ((is_expired || (folder->about.key.number != 0 && is_plaintext(folder, fd))) &&
+            /* NOLINTNEXTLINE(clang-analyzer-unix.StdCLibraryFunctions): dirfd() cannot fail here */
             unlinkat(dirfd(entries), it->d_name, 0) == 0) {
             rk_log(RK_LOG_INFO, "backup", "deleted", RK_TEXT("path", it->d_name),
                    RK_TEXT("reason", is_expired ? "backup-keep" : "plaintext"), RK_END);

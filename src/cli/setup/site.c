@@ -178,6 +178,7 @@ static void leftovers_remove(const char *path)
         const char *found = entry->d_name;
         if (found[0] == '.' && strcspn(found + 1, ".-_") >= prefix_size - 1 &&
             strcmp(found + prefix_size, name) == 0) {
+            /* NOLINTNEXTLINE(clang-analyzer-unix.StdCLibraryFunctions): dirfd() cannot fail here */
             (void)unlinkat(dirfd(entries), found, 0);
         }
     }
