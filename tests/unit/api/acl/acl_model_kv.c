@@ -38,6 +38,7 @@ uint32_t key_index(const char *name)
     const char *found = bsearch(name, key_names, KEYS, REF_NAME_SIZE, name_compare);
 
     require(found != NULL, "unknown key '%s'", name);
+    /* NOLINTNEXTLINE(clang-analyzer-core.NullPointerArithm): require() has ended the test */
     return (uint32_t)((found - key_names[0]) / REF_NAME_SIZE);
 }
 
