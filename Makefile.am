@@ -12,7 +12,8 @@ check_PROGRAMS =
 check_LIBRARIES =
 dist_check_SCRIPTS =
 dist_man_MANS =
-EXTRA_DIST = .clang-format .clang-tidy .python-version ARCHITECTURE.md compile_flags.txt eslint.config.js \
+EXTRA_DIST = .clang-format .clang-tidy tests/unit/.clang-tidy \
+  .python-version ARCHITECTURE.md compile_flags.txt eslint.config.js \
   requirements.txt
 CLEANFILES =
 BUILT_SOURCES =

@@ -180,7 +180,7 @@ static const char *const others[] = {
 
 START_TEST(variables_of_others_are_let_pass)
 {
-    char copy[64];
+    static char copy[64];
 
     snprintf(copy, sizeof(copy), "%s", others[_i]);
     ck_assert_int_eq(putenv(copy), 0);
