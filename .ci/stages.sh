@@ -39,7 +39,7 @@ asan_malformed_runs=(
 simulators=(tests/sim/{node/raftkv-sim-node,raftkv-small-worlds,raftkv-sim,rollouts/raftkv-sim-rollouts})
 
 # The unit tests that only `.ci/run full` repeats under AddressSanitizer. They run models or whole programs, which is slow there.
-asan_slow_units=(tests/unit/test_acl_model tests/unit/{apps,cli,secured,whole_node,wrapper}_tests)
+asan_slow_units=(tests/unit/test_acl_model tests/unit/{apps,cli,secured,support,whole_node,wrapper}_tests)
 
 # The tests of `make check` that belong to the stages `lint` and `repository`.
 linters=(scripts/check-format scripts/check-shell)
@@ -195,7 +195,9 @@ stage_asan-build() {
     as_one_test asan_build check TESTS=
 }
 
+# It gets a tenth of a core for each program at times, so a test may take longer before it counts as hanging.
 stage_asan-unit() {
+    export CK_DEFAULT_TIMEOUT=900
     asan_build check TESTS= &&
         make_tests check -j$((2 * jobs)) TESTS="$(checks_except tests/sim/short_runs.sh "${asan_slow_units[@]}")"
 }
